@@ -11,15 +11,14 @@ import Testing
     // Stub node processes that only wait for a signal.
     let launcher = NodeLauncher(program: "/bin/sh") { ["-c", "exec sleep 1000", $0] }
     var cluster = try LocalCluster(creating: directory.path, count: 2, launcher: launcher)
-    let status =
-      #", "frontier": {"aa": 3, "bb": 4}, "lanesRoot": "0123456789", "rowsDigest": "ab","#
-      + #" "operations": 9, "peers": [{"connected": true}, {"connected": false}]"#
+    let peers = [Responses.peer("x", isConnected: true), Responses.peer("y", isConnected: false)]
     try cluster.start(cluster.indices)
     defer { _ = try? cluster.stop(1...2) }
     let servers = try cluster.file.nodes.map { node in
       let port = try #require(node.api.split(separator: ":").last.flatMap { UInt16($0) })
-      let response = "{\"node\": \"\(node.id)\", \"cluster\": \"cafe0123456789\"\(status)}"
-      return try FakeServer(port: port) { _ in (200, response) }
+      let status = Responses.status(
+        node.id, ["frontier": ["aa": .integer(3), "bb": .integer(4)], "peers": .array(peers)])
+      return try FakeServer(port: port) { Responses.serve($0.path, from: ["/v1/status": status]) }
     }
     defer { for server in servers { server.stop() } }
     let tool = Tool.standard { _ in 0 }
@@ -38,14 +37,15 @@ import Testing
   }
 
   @Test func `finds the members through one node, with their names and lag`() throws {
-    let second = try FakeServer { _ in (200, #"{"node":"b","name":"west","frontier":{"x":2}}"#) }
-    let first = try FakeServer { request in
-      let members = """
-        {"members":[{"node":"b","name":"west","role":"voter","apiAddress":"\(second.url)"},
-        {"node":"a","name":"east","role":"voter"},{"node":"c","role":null}]}
-        """
-      let status = #"{"node":"a","name":"east","frontier":{"x":5,"y":1}}"#
-      return (200, request.path == "/v1/members" ? members : status)
+    let west = Responses.status("b", ["name": "west", "frontier": ["x": .integer(2)]])
+    let east = Responses.status(
+      "a", ["name": "east", "frontier": ["x": .integer(5), "y": .integer(1)]])
+    let second = try FakeServer { Responses.serve($0.path, from: ["/v1/status": west]) }
+    let members = Responses.members(
+      Responses.member("b", ["name": "west", "apiAddress": .string(second.url)]),
+      Responses.member("a", ["name": "east"]), Responses.member("c", ["role": .null]))
+    let first = try FakeServer {
+      Responses.serve($0.path, from: ["/v1/status": east, "/v1/members": members])
     }
     defer { for server in [first, second] { server.stop() } }
     let tool = Tool.standard { _ in 0 }
@@ -57,13 +57,31 @@ import Testing
     #expect(table.contains(" LAG ") && table.contains("\nwest ") && !table.contains("view of"))
   }
 
+  @Test func `names the field that a node's status lacks`() throws {
+    let status = Responses.status("a").merging(["lanesRoot": nil])
+    let server = try FakeServer { Responses.serve($0.path, from: ["/v1/status": status]) }
+    defer { server.stop() }
+    let result = Tool.standard { _ in 0 }.transcript("cluster", "status", "--api", server.url)
+    #expect(result.status == 1 && result.errors.contains("GET /v1/status lacks lanesRoot"))
+  }
+
+  /// Decodes a view of the control plane, adding the fields that the report ignores.
+  private static func control(_ text: String) throws -> ControlView {
+    let given = try JSONValue.parse(Array(text.utf8)).object ?? []
+    let defaults: JSONValue = [
+      "leader": .null, "commit": .integer(0), "applied": .integer(0), "members": [],
+    ]
+    let added = (defaults.object ?? []).filter { field in !given.contains { $0.key == field.key } }
+    return try Responses.decode(.object(given + added))
+  }
+
   @Test func `includes each node's view of the control plane`() throws {
     func entry(_ index: Int, _ id: String, _ control: String?) throws -> ClusterReport.Node {
       ClusterReport.Node(
         node: ClusterFile.Node(
           index: index, id: id, pid: 1, startTicks: 1, api: "http://127.0.0.1:1", quic: "q",
           dir: "/d"), isAlive: true, status: nil,
-        control: try control.map { try JSONValue.parse(Array($0.utf8)) })
+        control: try control.map(Self.control))
     }
     let leader = """
       {"role":"leader","term":7,"coordination":"led","members":[{"node":"a","votes":true},
@@ -89,7 +107,7 @@ import Testing
       ClusterReport.Node(
         node: ClusterFile.Node(
           index: index, id: id, pid: 1, startTicks: 1, api: "a", quic: "q", dir: "/d"),
-        isAlive: true, status: nil, control: try JSONValue.parse(Array(control.utf8)))
+        isAlive: true, status: nil, control: try Self.control(control))
     }
     let partitioned = #"{"role":"follower","term":9,"coordination":"partitioned","#
     let report = ClusterReport(
@@ -109,19 +127,25 @@ import Testing
   }
 
   @Test func `lists the nodes' health conditions without duplicates`() throws {
-    func entry(_ index: Int, _ status: String?, isAlive: Bool = true) throws -> ClusterReport.Node {
+    func entry(_ index: Int, _ status: JSONValue?, isAlive: Bool = true) throws
+      -> ClusterReport.Node
+    {
       ClusterReport.Node(
         node: ClusterFile.Node(
           index: index, id: "\(index)", pid: 1, startTicks: 1, api: "a", quic: "q",
           dir: "/d/node-\(index)"),
-        isAlive: isAlive, status: try status.map { try JSONValue.parse(Array($0.utf8)) })
+        isAlive: isAlive, status: try status.map { try Responses.decode($0) })
     }
-    let noQuorum = """
-      {"warnings":["few; start them"],"troubles":[
-      {"name":"no-quorum","reason":"few","remedy":"start them","since":"2030-01-01T00:00:00.000Z"}]}
-      """
-    let full = #"{"troubles":[{"name":"disk-full","reason":"it is full","remedy":"make room"}]}"#
-    let older = #"{"notReady":["the disk is full"],"warnings":["set the clock"]}"#
+    let noQuorum = Responses.status(
+      "1",
+      [
+        "warnings": ["few; start them"],
+        "troubles": [["name": "no-quorum", "reason": "few", "remedy": "start them"]],
+      ])
+    let full = Responses.status(
+      "2", ["troubles": [["name": "disk-full", "reason": "it is full", "remedy": "make room"]]])
+    let older = Responses.status(
+      "4", ["notReady": ["the disk is full"], "warnings": ["set the clock"]])
     let report = ClusterReport(
       cluster: "x",
       nodes: [

@@ -37,18 +37,27 @@ import Testing
   }
 
   @Test func `is ready despite health conditions that do not block serving`() throws {
-    let server = try FakeServer([(200, #"{"status":"ready","troubles":[{"name":"alone"}]}"#)])
+    let alone = #"{"name":"alone","reason":"no peers","remedy":"start them"}"#
+    let server = try FakeServer([(200, #"{"status":"ready","troubles":[\#(alone)]}"#)])
     defer { server.stop() }
     let (status, output, _) = tool.transcript("node", "health", "--api", server.url)
     #expect(status == 0 && output == "ready, with health conditions: alone\n")
   }
 
   @Test func `is plain ready when memories are lost, and reports the loss on stderr`() throws {
-    let lost = #"{"name":"memories-lost","reason":"3 are lost"}"#
+    let lost = #"{"name":"memories-lost","reason":"3 are lost","remedy":"restore them"}"#
     let server = try FakeServer([(200, #"{"status":"ready","troubles":[\#(lost)]}"#)])
     defer { server.stop() }
     let (status, output, errors) = tool.transcript("node", "health", "--api", server.url)
     #expect(status == 0 && output == "ready\n" && errors == "memories-lost: 3 are lost\n")
+  }
+
+  @Test func `is not plain ready if the health conditions cannot be read`() throws {
+    let server = try FakeServer([(200, #"{"status":"ready","troubles":[{}]}"#)])
+    defer { server.stop() }
+    let (status, output, _) = tool.transcript("node", "health", "--api", server.url)
+    #expect(status == 0)
+    #expect(output.hasPrefix("ready, but the response to GET /ready lacks troubles[0].name;"))
   }
 
   @Test func `is not alive when the node does not respond`() throws {

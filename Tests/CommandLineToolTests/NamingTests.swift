@@ -1,6 +1,7 @@
-import Platform
 import CommandLineTool
 import Configuration
+import JSONText
+import Platform
 import ProgramKit
 import ProgramTestKit
 import Testing
@@ -58,14 +59,21 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
 }
 
 @Suite struct NodeNameTests {
-  private static let members = """
-    {"members":[{"node":"2bcd0000aa","name":"node-10","role":"learner","state":"down"},
-    {"node":"ffff0000bb","name":"node-2","role":"voter","leader":true,"state":"alive"}]}
-    """
+  private static let members = Responses.members(
+    Responses.member(
+      "2bcd0000aa", ["name": "node-10", "role": "learner", "votes": .bool(false), "state": "down"]),
+    Responses.member("ffff0000bb", ["name": "node-2", "leader": .bool(true)]))
+
+  private static func makeNode(validators: JSONValue) throws -> ScriptedNode {
+    let responses = ["/v1/members": members, "/v1/ledger/validators": validators]
+    return try ScriptedNode { request in
+      request.method == "DELETE" ? (200, "{}") : Responses.serve(request.path, from: responses)
+    }
+  }
 
   @Test(arguments: ["node-2", "2", "ffff"])
   func `are listed and select a member`(text: String) throws {
-    let node = try ScriptedNode { _ in (200, Self.members) }
+    let node = try Self.makeNode(validators: Responses.validators())
     let lines = node.run("member list").output.split(separator: "\n").map { $0.prefix(33) }
     #expect(
       lines.dropFirst() == [
@@ -77,15 +85,20 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
   }
 
   @Test func `select a validator for removal only with force`() throws {
-    let validators = #"{"validators":[{"node":"ffff0000bb","status":"active"}]}"#
-    let node = try ScriptedNode { request in
-      (200, request.path == "/v1/ledger/validators" ? validators : Self.members)
-    }
+    let node = try Self.makeNode(validators: Responses.validators("ffff0000bb"))
     let refused = node.run("member remove node-2")
     #expect(refused.status == 1 && refused.errors.contains("is a BFT validator"), "\(refused)")
     #expect(node.calls.allSatisfy { $0.hasPrefix("GET") })
     #expect(node.run("member remove node-10").status == 0)
     #expect(node.run("member remove node-2 --force").status == 0)
+  }
+
+  @Test func `are not removed if the list of validators is malformed`() throws {
+    let node = try Self.makeNode(validators: Responses.validators().merging(["validators": nil]))
+    let refused = node.run("member remove node-2")
+    #expect(refused.status == 1)
+    #expect(refused.errors.contains("GET /v1/ledger/validators lacks validators"), "\(refused)")
+    #expect(node.calls.allSatisfy { $0.hasPrefix("GET") })
   }
 
   @Test func `select a log, or label the merged logs`() throws {

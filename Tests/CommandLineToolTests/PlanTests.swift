@@ -191,8 +191,8 @@ import Testing
 
   @Test func `shows the status of remote nodes`() throws {
     let ids = Mutex("")
-    let server = try FakeServer { _ in
-      (200, #"{"node": "\#(ids.withLock { $0 })", "lanesRoot": "01", "rowsDigest": "02"}"#)
+    let server = try FakeServer { request in
+      Responses.serve(request.path, from: ["/v1/status": Responses.status(ids.withLock { $0 })])
     }
     defer { server.stop() }
     #expect(plan("localhost", "--api-port", "\(server.port)").status == 0)

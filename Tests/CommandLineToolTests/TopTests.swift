@@ -13,14 +13,12 @@ import Testing
     """
   }
 
-  private static let members = """
-    {"members":[
-    {"node":"aa","role":"voter","apiAddress":"http://a:1","state":"alive","reachable":true,
-    "votes":true,"leader":true},
-    {"node":"bb","role":"voter","apiAddress":"http://b:2","state":"down","reachable":false,
-    "votes":true,"leader":false},
-    {"node":"cc","role":null,"apiAddress":"http://c:3","state":"removed"}]}
-    """
+  private static let members: JSONValue = [
+    Responses.member("aa", ["apiAddress": "http://a:1", "leader": .bool(true)]),
+    Responses.member(
+      "bb", ["apiAddress": "http://b:2", "state": "down", "reachable": .bool(false)]),
+    Responses.member("cc", ["role": .null, "apiAddress": "http://c:3", "state": "removed"]),
+  ]
 
   /// Returns the metrics after `rounds` rounds of 50 requests, 20 writes and 2 blocks.
   private static func metrics(_ rounds: Int) -> String {
@@ -54,7 +52,7 @@ import Testing
         metrics: metrics ?? Self.metrics(rounds)))
     return ClusterSample(
       observer: node, nodes: [node],
-      members: try JSONValue.parse(Array(members.utf8))["members"]?.array ?? [],
+      members: try Responses.decode(members),
       questions: ["questions": .strings(["a", "b", "c"]), "next": "more"])
   }
 
@@ -84,7 +82,8 @@ import Testing
     let status: JSONValue = ["node": "aa"]
     let sample = try #require(
       NodeSample(endpoint: "a", nanoseconds: 0, status: status, metrics: ""))
-    let member: JSONValue = ["node": "aa", "name": "node-1", "role": "voter", "apiAddress": "a:1"]
+    let member: MemberView = try Responses.decode(
+      Responses.member("aa", ["name": "node-1", "apiAddress": "a:1"]))
     let report = TopReport([ClusterSample(observer: sample, nodes: [sample], members: [member])])
     #expect(report.lines(Transcript().console()).last?.hasPrefix("node-1 ") == true)
   }

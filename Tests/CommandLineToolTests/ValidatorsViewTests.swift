@@ -14,12 +14,12 @@ import Testing
      "asOf":{"height":24,"executedRoot":"00"}}
     """#
 
-  private func view(_ text: String = response) throws -> ValidatorsView? {
-    ValidatorsView(try JSONValue.parse(Array(text.utf8)))
+  private func view(_ text: String = response) throws -> ValidatorsView {
+    try Responses.decode(JSONValue.parse(Array(text.utf8)))
   }
 
   @Test func `lists keys, proposed changes and approvals`() throws {
-    let text = try #require(try view()).text(Transcript().console())
+    let text = try view().text(Transcript().console())
     #expect(
       text == """
         NODE  STATUS    BOND  KEY
@@ -36,19 +36,19 @@ import Testing
   }
 
   @Test func `lists nodes by name in natural order`() throws {
-    let names = NodeNames(members: [
-      ["node": "aa", "name": "node-10"], ["node": "bb", "name": "node-2"],
-      ["node": "cc", "name": "node-3"],
+    let names = NodeNames([
+      .init(id: "aa", name: "node-10"), .init(id: "bb", name: "node-2"),
+      .init(id: "cc", name: "node-3"),
     ])
-    let text = try #require(try view()).text(Transcript().console(), names: names)
+    let text = try view().text(Transcript().console(), names: names)
     #expect(text.hasPrefix("NODE     STATUS    BOND  KEY\nnode-2   active   10000  bb\nnode-3 "))
     #expect(text.contains("  add       node-3\n  remove    node-10\n  approved  node-2\n"))
   }
 
   @Test func `announces an upcoming validator set change`() throws {
     let text = Self.response.replacing("\"ending\":false", with: "\"ending\":true")
-    let shown = try #require(try view(text)).text(Transcript().console())
+    let shown = try view(text).text(Transcript().console())
     #expect(shown.contains("the validator set changes after block 10020\n"))
-    #expect(try view("{}") == nil)
+    #expect(throws: MalformedResponse.self) { try view("{}") }
   }
 }

@@ -15,7 +15,11 @@ import Testing
       "commit":\(commit),"applied":\(applied),"coordination":"\(coordination)",
       "members":[{"node":"a","votes":true}],"view":[\(members.joined(separator: ","))]}
       """
-    return try #require(ControlView(try JSONValue.parse(Array(text.utf8))))
+    return try decode(text)
+  }
+
+  private func decode(_ text: String) throws -> ControlView {
+    try ControlView(from: ResponseDecoder(JSONValue.parse(Array(text.utf8)), to: "a test"))
   }
 
   @Test func `agree when there is one leader and all members are alive`() throws {
@@ -43,8 +47,8 @@ import Testing
   }
 
   @Test(arguments: ["null", "[]", "{}", #"{"role":"leader"}"#])
-  func `are nil for a malformed response`(text: String) throws {
-    #expect(ControlView(try JSONValue.parse(Array(text.utf8))) == nil)
+  func `reject a malformed response`(text: String) {
+    #expect(throws: MalformedResponse.self) { try decode(text) }
   }
 
   @Test func `show whether a node has detected a partition`() throws {

@@ -105,7 +105,8 @@ struct Exporter {
       }
       let (now, isDone) = (SystemClock.nanoseconds, isOnce && page.next.height > target)
       if now >= deadlines.members {
-        try sink.write(members: source.node.get("/v1/members")["members"]?.array ?? [])
+        let members: [ResponseDecoder] = try source.node.read("/v1/members").field("members")
+        try sink.write(members: members.map(\.json))
         deadlines.members = now + 60_000_000_000
       }
       if isDone || (page.isLast ? !exchange(&hasCaughtUp, with: true) : now >= deadlines.progress) {

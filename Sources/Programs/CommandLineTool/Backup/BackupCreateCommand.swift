@@ -49,18 +49,14 @@ enum BackupCreateCommand {
   ) { arguments, console in
     let directory = try Files.absolute(arguments.argument(0, "the node directory DIR"))
     if arguments.has("all") { return try backUpAll(in: directory, arguments, console) }
-    let response = try backUp(arguments.swarm, at: directory, arguments)
-    console.write(arguments, response, text(response) + "\n")
-    for line in warnings(response) { console.error(line) }
-    return isComplete(response) ? ExitStatus.success : ExitStatus.failure
-  }
-
-  private static func isComplete(_ response: JSONValue) -> Bool {
-    response["error"] == nil && response["missingSpaceCount"]?.integer ?? 0 == 0
+    let backup = try backUp(arguments.swarm, at: directory, arguments)
+    console.write(arguments, backup.json, text(backup) + "\n")
+    for line in warnings(backup) { console.error(line) }
+    return backup.isComplete ? ExitStatus.success : ExitStatus.failure
   }
 
   private static func backUp(_ swarm: String?, at directory: String, _ arguments: ArgumentList)
-    throws -> JSONValue
+    throws -> BackupView
   {
     let (target, recipients) = (
       try arguments.value("to").map(Files.absolute), arguments.values("recipient")
@@ -68,8 +64,9 @@ enum BackupCreateCommand {
     if AdminRequests.isRunning(directory), !isSignedOrphan(swarm, at: directory) {
       let line = AdminRequests.backup(
         to: target, isFull: arguments.has("full"), recipients: recipients)
-      return try AdminRequests.send(
-        line, toNodeIn: directory, swarm: swarm, timeoutMilliseconds: timeoutMilliseconds)
+      let response = try AdminRequests.read(
+        line, fromNodeIn: directory, swarm: swarm, timeoutMilliseconds: timeoutMilliseconds)
+      return try BackupView(from: response)
     }
     var request = BackupOptions()
     (request.directory, request.isFull) = (target, arguments.has("full"))
@@ -96,36 +93,40 @@ enum BackupCreateCommand {
   {
     guard !arguments.has("swarm") else { throw UsageError("use either --all or --swarm") }
     let sources = try BackupSources(directory, needsDirectory: !arguments.has("to"))
-    var (results, printed): ([JSONMember], Set<String>) = ([], [])
+    var results: [JSONMember] = []
+    var printed = Set<String>()
+    var isComplete = true
     for name in sources.swarms {
-      let response: JSONValue
       do {
+        let backup: BackupView
         if let node = sources.node(hosting: name) {
-          response = try backUp(name, at: node, arguments)
+          backup = try backUp(name, at: node, arguments)
         } else {
-          response = try sources.backUpElsewhere(name, timeoutMilliseconds: timeoutMilliseconds)
+          backup = try sources.backUpElsewhere(name, timeoutMilliseconds: timeoutMilliseconds)
         }
-        let host = response["node"]?.string.map { " at \($0)" } ?? ""
+        let host = backup.node.map { " at \($0)" } ?? ""
         if !arguments.wantsJSON {
-          console.line(ScreenText.sanitized("\(name)\(host): \(text(response))"))
+          console.line(ScreenText.sanitized("\(name)\(host): \(text(backup))"))
         }
-        for line in warnings(response) where printed.insert(line).inserted {
+        for line in warnings(backup) where printed.insert(line).inserted {
           console.error(ScreenText.sanitized(line))
         }
+        results.append(JSONMember(key: name, value: backup.json))
+        isComplete = isComplete && backup.isComplete
       } catch {
-        response = ["error": .string("\(error)")]
         console.error(ScreenText.sanitized("missing: the swarm \(name): \(error)"))
+        results.append(JSONMember(key: name, value: ["error": .string("\(error)")]))
+        isComplete = false
       }
-      results.append(JSONMember(key: name, value: response))
     }
     if arguments.wantsJSON { console.write(["swarms": .object(results)]) }
-    return results.allSatisfy { isComplete($0.value) } ? ExitStatus.success : ExitStatus.failure
+    return isComplete ? ExitStatus.success : ExitStatus.failure
   }
 
   /// Backs up the data of a stopped node.
   private static func backUpOffline(_ directory: String, _ swarm: String, _ request: BackupOptions)
     throws
-    -> JSONValue
+    -> BackupView
   {
     let node = try NodeConfiguration(loading: directory)
     // An orphan may have the same name.
@@ -148,31 +149,32 @@ enum BackupCreateCommand {
     writer.beginObject()
     outcome.write(into: &writer)
     writer.endObject()
-    return try JSONValue.parse(writer.bytes)
+    return try BackupView(from: ResponseDecoder(JSONValue.parse(writer.bytes), to: "a backup"))
   }
 
-  private static func text(_ response: JSONValue) -> String {
-    let height = response["height"]?.integer ?? 0
-    guard let file = response["file"]?.string else {
-      return height == 0 && response["encrypted"]?.bool == nil
-        ? "nothing to back up: no block is final yet"
-        : "nothing new: the backups already contain all final blocks, up to height \(height)"
+  private static func text(_ backup: BackupView) -> String {
+    let height = backup.height
+    guard let archive = backup.archive else {
+      let hasArchives = height != 0 || backup.memories?.isEncrypted != nil
+      return hasArchives
+        ? "nothing new: the backups already contain all final blocks, up to height \(height)"
+        : "nothing to back up: no block is final yet"
     }
-    let kind = response["full"]?.bool == true ? "full" : "incremental"
-    let memories = response["texts"]?.integer.map {
-      ", \($0) memories, \(response["keys"]?.integer ?? 0) space keys"
+    let kind = archive.isFull ? "full" : "incremental"
+    var text = "\(archive.path): \(kind), up to height \(height), \(archive.bytes) bytes"
+    if let texts = backup.memories?.texts, let keys = backup.memories?.keys {
+      text += ", \(texts) memories, \(keys) space keys"
     }
-    return "\(file): \(kind), up to height \(height), \(response["bytes"]?.integer ?? 0) bytes"
-      + (memories ?? "")
-      + (response["hasPending"]?.bool == true ? ", and writes that are not final" : "")
+    if backup.hasPending { text += ", and writes that are not final" }
+    return text
   }
 
   /// Returns warnings about data that the backup omits.
-  private static func warnings(_ response: JSONValue) -> [String] {
-    guard let encrypted = response["encrypted"] else {
+  private static func warnings(_ backup: BackupView) -> [String] {
+    guard let memories = backup.memories else {
       return ["the node runs a version before 0.8.0, whose backups contain no memory content"]
     }
-    guard encrypted.bool != false else {
+    if let isEncrypted = memories.isEncrypted, !isEncrypted {
       return [
         "this backup is not encrypted, so it omits the content of all memories and the keys "
           + "of their spaces; to include them, see 'swarmoracle backup key --help'",
@@ -180,14 +182,13 @@ enum BackupCreateCommand {
       ]
     }
     var lines: [String] = []
-    let lost = ["lostTexts", "lostKeys"].map { response[$0]?.integer ?? 0 }
-    if lost != [0, 0] {
-      lines.append(
-        "omitted because no node has them any more: \(lost[0]) memories, \(lost[1]) keys")
+    if let texts = memories.lostTexts, let keys = memories.lostKeys, texts != 0 || keys != 0 {
+      lines.append("omitted because no node has them any more: \(texts) memories, \(keys) keys")
     }
-    guard let count = response["missingSpaceCount"]?.integer, count > 0 else { return lines }
-    let spaces = response["missingSpaces"]?.array?.compactMap(\.string) ?? []
-    lines.append("not all spaces could be included: \(response["missingReason"]?.string ?? "")")
+    let count = memories.missingSpaceCount
+    guard count > 0 else { return lines }
+    let spaces = memories.missingSpaces
+    lines.append("not all spaces could be included: \(memories.missingReason ?? "")")
     lines += spaces.map { "missing space \($0)" }
     if spaces.count < count { lines.append("'swarmoracle backup list -o json' lists all \(count)") }
     return lines

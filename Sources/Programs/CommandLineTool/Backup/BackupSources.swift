@@ -32,25 +32,25 @@ struct BackupSources {
     nodes.first { $0.hosted.contains(swarm) }?.directory
   }
 
-  func backUpElsewhere(_ swarm: String, timeoutMilliseconds: Int) throws -> JSONValue {
+  func backUpElsewhere(_ swarm: String, timeoutMilliseconds: Int) throws -> BackupView {
     guard let node = nodes.map(\.directory).first(where: AdminRequests.isRunning) else {
       throw WorkFailure("it is on other nodes")
     }
-    return try AdminRequests.send(
-      AdminRequests.line(["command": "backup-elsewhere"]), toNodeIn: node, swarm: swarm,
+    let response = try AdminRequests.read(
+      AdminRequests.line(["command": "backup-elsewhere"]), fromNodeIn: node, swarm: swarm,
       timeoutMilliseconds: timeoutMilliseconds)
+    return try BackupView(from: response)
   }
 
   private static func query(_ path: String) throws -> (known: [String], hosted: [String]) {
-    var (status, backoff) = (JSONValue.null, Backoff(milliseconds: 10_000))
-    // A node is ready before its other swarms are open.
-    repeat {
-      status = try AdminRequests.send(AdminRequests.line(["command": "status"]), toNodeIn: path)
-    } while status["opening"]?.bool == true && backoff.wait()
-    guard let known = status["swarms"]?.array, let hosted = status["hosted"]?.array else {
-      throw WorkFailure("--all needs version 0.9.0; restart the node in \(path)")
+    var backoff = Backoff(milliseconds: 10_000)
+    while true {
+      guard let swarms = try AdminRequests.status(of: path).swarms else {
+        throw WorkFailure("--all needs version 0.9.0; restart the node in \(path)")
+      }
+      // A node is ready before its other swarms are open.
+      guard swarms.isOpening, backoff.wait() else { return (swarms.known, swarms.hosted) }
     }
-    return (known.compactMap(\.string), hosted.compactMap(\.string))
   }
 
   private static func read(_ path: String) throws -> (known: [String], hosted: [String]) {

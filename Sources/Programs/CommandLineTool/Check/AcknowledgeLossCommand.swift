@@ -15,10 +15,11 @@ enum AcknowledgeLossCommand {
     examples: [.init("node acknowledge-loss --dir n1", "accept what n1 has lost")]
   ) { arguments, console in
     guard let directory = arguments.value("dir") else { throw UsageError("--dir is required") }
-    let reply = try AdminRequests.send(
-      AdminRequests.line(["command": "acknowledge-loss"]), toNodeIn: directory, swarm: nil,
+    let reply = try AdminRequests.read(
+      AdminRequests.line(["command": "acknowledge-loss"]), fromNodeIn: directory, swarm: nil,
       timeoutMilliseconds: 30_000)
-    console.line("losses acknowledged: \(reply["acknowledged"]?.integer ?? 0)")
+    let count: Int64 = try reply.field("acknowledged")
+    console.line("losses acknowledged: \(count)")
     return ExitStatus.success
   }
 }

@@ -142,8 +142,8 @@ extension ClusterFaultCommands {
       let running = cluster.running.filter { !report.isRemoved(report.nodes[$0 - 1]) }
       let views = try running.compactMap { index in
         let node = try cluster.node(index)
-        return ControlView(
-          querying: cluster.credentials.client(polling: node.api, milliseconds: 500)
+        return try ControlView.poll(
+          cluster.credentials.client(polling: node.api, milliseconds: 500)
         )
         .map { (index: index, id: node.id, view: $0) }
       }

@@ -1,6 +1,5 @@
-internal import Platform
 internal import Configuration
-internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// The health conditions of a cluster's nodes.
@@ -31,15 +30,8 @@ extension ClusterReport {
       return ["is running but does not respond; see the end of \(log)"]
     }
     // Older versions do not name their conditions.
-    guard let conditions = status["troubles"]?.array else {
-      return ["notReady", "warnings"].flatMap { status[$0]?.array?.compactMap(\.string) ?? [] }
-    }
-    return conditions.compactMap { condition in
-      guard let name = condition["name"]?.string, let reason = condition["reason"]?.string,
-        let remedy = condition["remedy"]?.string,
-        name != ClusterReport.oldMembers || upgradeBlocker == nil
-      else { return nil }
-      return "\(name): \(reason); \(remedy)"
-    }
+    guard let conditions = status.conditions else { return status.conditionTexts }
+    return conditions.filter { $0.name != ClusterReport.oldMembers || upgradeBlocker == nil }
+      .map(\.text)
   }
 }

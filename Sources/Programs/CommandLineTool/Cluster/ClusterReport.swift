@@ -1,6 +1,6 @@
 package import Configuration
-package import JSONText
-internal import ProgramKit
+internal import JSONText
+package import ProgramKit
 
 /// The self-reported status of a cluster's nodes, from one round of requests.
 package struct ClusterReport: Sendable {
@@ -12,15 +12,15 @@ package struct ClusterReport: Sendable {
     /// Whether its process runs.
     package let isAlive: Bool
     /// Its response to `GET /v1/status`, if any.
-    package let status: JSONValue?
+    package let status: StatusView?
     /// Its response to `GET /v1/control`, if any.
-    package let control: JSONValue?
+    package let control: ControlView?
 
     package init(
-      node: ClusterFile.Node, isAlive: Bool, status: JSONValue?, control: JSONValue? = nil,
+      node: ClusterFile.Node, isAlive: Bool, status: StatusView?, control: ControlView? = nil,
       name: String? = nil
     ) {
-      self.name = ScreenText.sanitized(status?["name"]?.string ?? name ?? node.name)
+      self.name = ScreenText.sanitized(status?.name ?? name ?? node.name)
       self.node = node
       self.isAlive = isAlive
       self.status = status
@@ -30,30 +30,25 @@ package struct ClusterReport: Sendable {
     /// Its self-reported role: `leader`, `voter` or `learner`.
     package var role: String {
       guard let control else { return "-" }
-      if control["role"]?.string == "leader" { return "leader" }
-      let member = control["members"]?.array?.first { $0["node"]?.string == node.id }
-      return member?["votes"]?.bool == true ? "voter" : "learner"
+      if control.role == "leader" { return "leader" }
+      return control.voters.contains { $0.id == node.id && $0.votes } ? "voter" : "learner"
     }
 
-    package var term: Int64? { control?["term"]?.integer }
+    package var term: Int64? { control?.term }
 
     /// Whether it reports that it cannot reach a majority.
-    package var isPartitioned: Bool { control?["coordination"]?.string == "partitioned" }
+    package var isPartitioned: Bool { control?.coordination == "partitioned" }
 
     /// Returns the state of another node in this node's membership view.
-    fileprivate func state(of other: Node) -> String? {
-      control?["view"]?.array?.first { $0["node"]?.string == other.node.id }?["state"]?.string
-    }
+    fileprivate func state(of other: Node) -> String? { control?.state(of: other.node.id) }
 
     /// The number of applied bundles, over all lanes.
-    package var bundles: Int64? { status.flatMap { NodeState($0) }?.bundles }
+    package var bundles: Int64? { status?.state.bundles }
 
     var peers: String {
-      guard let peers = status?["peers"] else { return "-" }
-      if let count = peers.integer { return "\(count)" }
-      guard let list = peers.array else { return "-" }
-      let connected = list.filter { $0["connected"]?.bool ?? true }.count
-      return connected == list.count ? "\(connected)" : "\(connected)/\(list.count)"
+      guard let peers = status?.peers else { return "-" }
+      let connected = peers.count(where: \.isConnected)
+      return connected == peers.count ? "\(connected)" : "\(connected)/\(peers.count)"
     }
   }
 
@@ -86,10 +81,15 @@ package struct ClusterReport: Sendable {
     guard let endpoints else { return }
     let responding = nodes.filter { $0.status != nil && !isRemoved($0) }.map(\.node.api)
     let sources = responding + endpoints.filter { !cluster.endpoints.contains($0) }
-    // If no member responds, the report says so already.
-    guard !sources.isEmpty, let listing = try? Self.discover(sources, cluster.credentials),
-      listing.cluster == self.cluster
-    else { return }
+    guard !sources.isEmpty else { return }
+    let listing: (cluster: String, nodes: [Node])
+    do {
+      listing = try Self.discover(sources, cluster.credentials)
+    } catch  where !(error is MalformedResponse) {
+      // If no member responds, the report says so already.
+      return
+    }
+    guard listing.cluster == self.cluster else { return }
     let known = cluster.file.nodes.map(\.id)
     let joined = zip((known.count + 1)..., listing.nodes.filter { !known.contains($0.node.id) }).map
     { index, entry in
@@ -116,7 +116,7 @@ package struct ClusterReport: Sendable {
     do {
       listing = try ClusterReport.discover(endpoints, credentials)
     } catch {
-      guard let previous else { throw error }
+      guard let previous, !(error is MalformedResponse) else { throw error }
       listing = (previous.cluster, previous.nodes)
     }
     let candidates = listing.nodes.map {
@@ -129,24 +129,23 @@ package struct ClusterReport: Sendable {
     _ endpoints: [String], _ credentials: APICredentials
   ) throws -> (cluster: String, nodes: [Node]) {
     let client = credentials.client(endpoints, retryPolicy: .probe(milliseconds: 2_000))
-    let status = try client.get("/v1/status")
+    let response = try client.read("/v1/status")
     let endpoint = endpoints[client.preferredIndex]
-    let members = try client.get("/v1/members")["members"]?.array ?? []
-    let names = NodeNames(members: members)
-    let current = members.filter { $0["role"]?.string != nil }
-      .map { (id: $0["node"]?.string ?? "", member: $0) }
-      .sorted { NodeNames.precedes(names[$0.id], names[$1.id]) }
-    let nodes = zip(1..., current).map { index, entry in
-      let memberURL = entry.member["apiAddress"]?.string.map {
-        APICredentials.url(ofMember: $0, listedBy: endpoint)
-      }
-      let node = ClusterFile.Node(
-        index: index, id: entry.id, pid: 0, startTicks: 0,
-        api: entry.id == status["node"]?.string ? endpoint : memberURL ?? "",
-        quic: entry.member["transportAddress"]?.string ?? "", dir: "")
-      return Node(node: node, isAlive: false, status: nil, name: names[entry.id])
+    guard let status = try StatusView(ifFromNode: response) else {
+      throw WorkFailure("the server at \(endpoint) is not a node")
     }
-    return (status["cluster"]?.string ?? "", nodes)
+    let members = try client.members()
+    let names = NodeNames(members: members)
+    let current = members.filter { !$0.isRemoved }
+      .sorted { NodeNames.precedes(names[$0.id], names[$1.id]) }
+    let nodes = zip(1..., current).map { index, member in
+      let memberURL = APICredentials.url(ofMember: member.apiAddress, listedBy: endpoint)
+      let node = ClusterFile.Node(
+        index: index, id: member.id, pid: 0, startTicks: 0,
+        api: member.id == status.id ? endpoint : memberURL, quic: member.transportAddress, dir: "")
+      return Node(node: node, isAlive: false, status: nil, name: names[member.id])
+    }
+    return (status.cluster, nodes)
   }
 
   /// Queries all nodes concurrently, so that writes in between do not show as lag.
@@ -157,53 +156,48 @@ package struct ClusterReport: Sendable {
       let (listing, shouldQuery) = candidate
       guard shouldQuery else { return (listing, nil) }
       let client = credentials.client(polling: listing.node.api, milliseconds: 2_000)
+      let response: ResponseDecoder
       do {
-        let status = try client.get("/v1/status")
-        // Another node may respond at its address.
-        guard status["node"]?.string == listing.node.id else { return (listing, nil) }
-        // If this request fails, the node's role is shown as unknown.
-        let control = try? client.get("/v1/control")
-        let node = Node(
-          node: listing.node, isAlive: true, status: status, control: control, name: listing.name)
-        return (node, nil)
+        response = try client.read("/v1/status")
       } catch {
         return (listing, APICredentials.areRejected(error) ? error : nil)
       }
+      // Another node may respond at its address.
+      guard let status = try StatusView(ifFromNode: response), status.id == listing.node.id else {
+        return (listing, nil)
+      }
+      // If this request fails, the node's role is shown as unknown.
+      let control = try ControlView.poll(client)
+      let node = Node(
+        node: listing.node, isAlive: true, status: status, control: control, name: listing.name)
+      return (node, nil)
     }
     let nodes = replies.map(\.0)
     let leader = nodes.filter { $0.role == "leader" }.max { ($0.term ?? 0) < ($1.term ?? 0) }
     // If the leader stops responding meanwhile, no node is shown as removed.
-    let list = leader.flatMap { leader in
-      try? credentials.client(polling: leader.node.api, milliseconds: 2_000).get("/v1/members")
-    }
-    let members = list?["members"]?.array ?? []
-    self.init(
-      cluster: cluster, nodes: nodes,
-      removed: Set(members.filter { $0["role"]?.isNull == true }.compactMap { $0["node"]?.string }))
+    let client = leader.map { credentials.client(polling: $0.node.api, milliseconds: 2_000) }
+    let members = try client?.membersIfAvailable() ?? []
+    self.init(cluster: cluster, nodes: nodes, removed: Set(members.filter(\.isRemoved).map(\.id)))
     if areRootsEqual == nil { refusal = replies.compactMap(\.1).last }
   }
 
   /// Returns the number of bundles that other nodes have and this one lacks; for an unresponsive
   /// node, the last value known to its observer.
   package func lag(of node: Node) -> Int64? {
-    guard let frontier = node.status?["frontier"]?.object else {
-      let peers = observer(of: node)?.status?["peers"]?.array
-      return peers?.first { $0["node"]?.string == node.node.id }?["behindBundles"]?.integer
+    guard let frontier = node.status?.state.frontier else {
+      return observer(of: node)?.status?.peers.first { $0.id == node.node.id }?.behindBundles
     }
-    let lanes = nodes.flatMap { $0.status?["frontier"]?.object ?? [] }
+    let lanes = nodes.compactMap(\.status).flatMap(\.state.frontier)
     let heads = Dictionary(lanes.map { ($0.key, $0.value.integer ?? 0) }, uniquingKeysWith: max)
     return NodeState.missing(frontier, of: heads.map { JSONMember(key: $0, value: .integer($1)) })
   }
 
   /// Whether all responding nodes have the same roots; `nil` if none responded.
   package var areRootsEqual: Bool? {
-    let statuses = nodes.filter { !isRemoved($0) }.compactMap(\.status)
-    guard let first = statuses.first else { return nil }
-    return statuses.allSatisfy { status in
-      ["lanesRoot", "rowsDigest"].allSatisfy { key in
-        guard let root = status[key]?.string else { return false }
-        return root == first[key]?.string
-      }
+    let states = nodes.filter { !isRemoved($0) }.compactMap(\.status?.state)
+    guard let first = states.first else { return nil }
+    return states.allSatisfy {
+      $0.lanesRoot == first.lanesRoot && $0.rowsDigest == first.rowsDigest
     }
   }
 
@@ -234,7 +228,16 @@ package struct ClusterReport: Sendable {
   private func memberCell(_ entry: Node) -> Table.Cell {
     if entry.isPartitioned, !isRemoved(entry) { return .init("PARTITIONED", .red) }
     guard let state = memberState(of: entry) else { return .init("-") }
-    return .init(state, state == "alive" ? .green : state == "suspect" ? .yellow : .red)
+    return .init(state, Self.color(ofState: state))
+  }
+
+  /// Returns the color for a membership state.
+  static func color(ofState state: String) -> Console.Color {
+    switch state {
+    case "alive": .green
+    case "suspect": .yellow
+    default: .red
+    }
   }
 
   func text(_ console: Console) -> String {
@@ -256,8 +259,9 @@ package struct ClusterReport: Sendable {
         .init(entry.role), .init(entry.term.map { "\($0)" } ?? "-"), memberCell(entry),
         .init(entry.node.api), .init(entry.bundles.map { "\($0)" } ?? "-"),
         .init(lag(of: entry).map { "\($0)" } ?? "-"),
-        .init(short(entry, "lanesRoot")), .init(short(entry, "rowsDigest")), .init(entry.peers),
-        .init(entry.status?["operations"]?.integer.map { "\($0)" } ?? "-"),
+        .init(short(entry.status?.state.lanesRoot)), .init(short(entry.status?.state.rowsDigest)),
+        .init(entry.peers),
+        .init(entry.status.map { "\($0.state.operations)" } ?? "-"),
       ])
     }
     return table.text(console) + verdict(console) + "\n"
@@ -268,21 +272,18 @@ package struct ClusterReport: Sendable {
 
   /// The swarms as the leader sees them, or else any node.
   private var protection: [ProtectionView] {
-    ProtectionView.all(
-      in: (nodes.filter { $0.role == "leader" } + nodes).lazy.compactMap(\.status).first)
+    (nodes.filter { $0.role == "leader" } + nodes).compactMap(\.status).first?.protection ?? []
   }
 
   /// A description of the members that block the upgrade to the newest supported protocol version.
   package var upgradeBlocker: String? {
-    let views = nodes.compactMap { $0.control.flatMap { ProtocolVersionView($0) } }
+    let views = nodes.compactMap(\.control?.protocolVersion)
     let names = nodes.map { ($0.node.id, $0.name) }
     return views.max { $0.supported < $1.supported }?
       .blocker(Dictionary(names, uniquingKeysWith: { first, _ in first }))
   }
 
-  private func short(_ entry: Node, _ key: String) -> String {
-    entry.status?[key]?.string.map { String($0.prefix(8)) } ?? "-"
-  }
+  private func short(_ digest: String?) -> String { digest.map { String($0.prefix(8)) } ?? "-" }
 
   private func verdict(_ console: Console) -> String {
     let nodes = nodes.filter { !isRemoved($0) }
@@ -316,8 +317,8 @@ package struct ClusterReport: Sendable {
         "member": .text(memberState(of: entry)),
         "memberSeenBy": observer(of: entry).map { .number($0.node.index) } ?? .null,
         "partitioned": .bool(entry.isPartitioned),
-        "status": entry.status ?? .null,
-        "control": entry.control ?? .null,
+        "status": entry.status?.json ?? .null,
+        "control": entry.control?.json ?? .null,
       ] as JSONValue
     }
     return [

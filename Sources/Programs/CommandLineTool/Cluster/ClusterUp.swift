@@ -74,9 +74,8 @@ struct ClusterUp {
     var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
     let client = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
     for swarm in state?.unsignedSwarms ?? [] {
-      while try client.get("/v1/swarms/\(swarm.name)/health")["hosts"]?.array?.contains(where: {
-        $0["ready"]?.bool != true
-      }) == true, backoff.wait() {}
+      let path = "/v1/swarms/\(swarm.name)/health"
+      while try !SwarmHealthView(from: client.read(path)).areHostsReady, backoff.wait() {}
     }
   }
 
@@ -95,7 +94,7 @@ struct ClusterUp {
         if lock.wasInterrupted { started += running }
         let areReady = try waitUntilReady(started, startFailures, cluster)
         cluster.waitForProtocolVersion()
-        if areReady { cluster.waitUntilCaughtUp() }
+        if areReady { try cluster.waitUntilCaughtUp() }
         return (cluster, areReady)
       } catch {
         // Nodes that were already running keep running.

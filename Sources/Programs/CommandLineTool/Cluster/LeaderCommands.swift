@@ -52,9 +52,7 @@ enum LeaderCommands {
     guard index == nil else {
       throw UsageError("node \(text) does not exist: this cluster has \(report.nodes.count)")
     }
-    return try NodeNames(
-      members: report.nodes.map { ["node": .string($0.node.id), "name": .string($0.name)] }
-    ).id(of: text)
+    return try NodeNames(report.nodes.map { .init(id: $0.node.id, name: $0.name) }).id(of: text)
   }
 
   /// A node that has joined is known by the number in its name, not by its row.

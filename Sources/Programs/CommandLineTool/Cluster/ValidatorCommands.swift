@@ -1,6 +1,5 @@
-internal import Platform
 internal import Configuration
-internal import JSONText
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 
@@ -19,7 +18,7 @@ enum ValidatorCommands {
     ]
   ) { arguments, console in
     let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
-    return try show(try client.get(path), arguments, console) {
+    return try show(try client.read(path), arguments, console) {
       // Without names the table still has the keys.
       (try? NodeNames(querying: client)) ?? NodeNames()
     }
@@ -51,8 +50,9 @@ enum ValidatorCommands {
     let request = AdminRequests.consent(
       add: try keys("add", arguments, in: directory),
       remove: try keys("remove", arguments, in: directory))
-    let response = try AdminRequests.send(request, toNodeIn: directory, swarm: arguments.swarm)
-    let (count, quorum) = (response["consents"]?.integer ?? 0, response["quorum"]?.integer ?? 0)
+    let response = try AdminRequests.read(request, fromNodeIn: directory, swarm: arguments.swarm)
+    let count: Int64 = try response.field("consents")
+    let quorum: Int64 = try response.field("quorum")
     console.line("approved by this node: \(count) of \(quorum) required approvals")
     console.line(
       count < quorum
@@ -80,10 +80,11 @@ enum ValidatorCommands {
     examples: [Subcommand.Example("validators resume --dir n1", "let the node in n1 vote again")]
   ) { arguments, console in
     let directory = try Files.absolute(try arguments.required("dir"))
-    let response = try AdminRequests.send(
-      AdminRequests.resumeVoting, toNodeIn: directory, swarm: arguments.swarm)
+    let response = try AdminRequests.read(
+      AdminRequests.resumeVoting, fromNodeIn: directory, swarm: arguments.swarm)
+    let hasResumed: Bool = try response.field("resumed")
     console.line(
-      response["resumed"]?.bool == true
+      hasResumed
         ? "this node is voting again; if finality does not resume, repeat this on the next node"
         : "this node is not abstaining: nothing was changed")
     return ExitStatus.success
@@ -95,8 +96,8 @@ enum ValidatorCommands {
   ) throws -> [String] {
     try arguments.values(option).map { text in
       if Digest(hexadecimal: text) != nil { return text }
-      if let members = try AdminRequests.status(of: directory)["members"]?.array {
-        return try NodeNames(members: members).id(of: text)
+      if let members = try AdminRequests.status(of: directory).members {
+        return try NodeNames(members).id(of: text)
       }
       // A node of an earlier release lists its members only in the API.
       let settings = try NodeSettings(
@@ -157,15 +158,12 @@ enum ValidatorCommands {
   static let path = "/v1/ledger/validators"
 
   private static func show(
-    _ response: JSONValue, _ arguments: ArgumentList, _ console: Console,
+    _ response: ResponseDecoder, _ arguments: ArgumentList, _ console: Console,
     names: () -> NodeNames
   ) throws -> Int32 {
-    guard let view = ValidatorsView(response) else {
-      console.error("the node's response lists no validators")
-      return ExitStatus.failure
-    }
+    let view = try ValidatorsView(from: response)
     if arguments.wantsJSON {
-      console.write(response)
+      console.write(response.json)
     } else {
       console.write(view.text(console, names: names()))
     }
@@ -197,18 +195,16 @@ struct ClusterChange {
   var isEmpty: Bool { added.isEmpty && removed.isEmpty }
 
   /// Queries the first running node that responds.
-  func query(_ path: String) throws -> JSONValue {
+  func query(_ path: String) throws -> ResponseDecoder {
     let running = try cluster.running.map(endpoint)
     guard !running.isEmpty else { throw AdminRequests.Refusal(description: "no nodes are running") }
-    return try credentials.client(running).get(path)
+    return try credentials.client(running).read(path)
   }
 
   /// Collects approvals from the running validators, and waits for the next epoch. Returns an error
   /// message on failure.
   func run(_ console: Console) throws -> String? {
-    guard let view = ValidatorsView(try query(ValidatorCommands.path)) else {
-      return "the nodes' responses list no validators"
-    }
+    let view = try ValidatorsView(from: query(ValidatorCommands.path))
     var approvals = 0
     var refusal = "start more validators and retry"
     for index in cluster.running {
@@ -243,8 +239,8 @@ struct ClusterChange {
       waiting = try waiting.filter { index in
         let client = credentials.client(polling: try endpoint(index))
         // A node that does not respond is polled again.
-        let view = (try? client.get(ValidatorCommands.path)).flatMap { ValidatorsView($0) }
-        return view.map { $0.epoch <= epoch } ?? true
+        guard let response = try? client.read(ValidatorCommands.path) else { return true }
+        return try ValidatorsView(from: response).epoch <= epoch
       }
       guard let first = waiting.first else { return nil }
       guard backoff.wait() else {

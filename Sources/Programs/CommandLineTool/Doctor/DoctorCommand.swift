@@ -90,6 +90,8 @@ enum DoctorCommand {
       let results = doctor.examine(storedData: !arguments.has("quick"))
       if arguments.value("bundle") != nil { bundle.add(doctor, results, number: number) }
       return (results, doctor)
+    } catch let error as MalformedResponse {
+      return ([CheckResult("process", "a response is malformed", ["\(error)"])], nil)
     } catch {
       // All other checks need the settings.
       return ([CheckResult("configuration", NodeSettings.fileName, ["\(error)"])], nil)

@@ -40,7 +40,7 @@ extension NodeDoctor {
 
   var clock: CheckResult {
     let offsets = peerProbes.map { -$0.aheadMilliseconds }.sorted()
-    let reportedOffset = status?["clockOffsetMilliseconds"]?.integer
+    let reportedOffset = status?.clockOffsetMilliseconds
     return .clock(
       aheadMilliseconds: reportedOffset ?? (offsets.isEmpty ? nil : offsets[offsets.count / 2]))
   }

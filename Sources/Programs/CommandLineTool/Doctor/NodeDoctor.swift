@@ -1,13 +1,12 @@
-internal import ControlCore
-internal import SwarmRuntime
-internal import Platform
 internal import AdminSocket
 internal import Configuration
-internal import JSONText
+internal import ControlCore
 internal import LaneStorage
+internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
+internal import SwarmRuntime
 
 /// Read-only diagnostics for the running or stopped node in a directory.
 struct NodeDoctor {
@@ -21,7 +20,7 @@ struct NodeDoctor {
   /// The node's pid; `nil` if it is stopped.
   let process: Int32?
   /// The node's response to `GET /v1/status`.
-  let status: JSONValue?
+  let status: StatusView?
   /// The error if the status request failed because the credentials were rejected.
   private(set) var refusal: (any Error)?
   let peerProbes: [PeerProbe]
@@ -44,19 +43,21 @@ struct NodeDoctor {
     let api = credentials.client(
       [settings.apiURL, settings.localAPIURL],
       retryPolicy: .probe(milliseconds: NodeDoctor.timeoutMilliseconds))
-    var response: JSONValue?
+    var response: ResponseDecoder?
     do {
-      if process != nil { response = try api.get("/v1/status") }
+      if process != nil { response = try api.read("/v1/status") }
     } catch {
       // An unresponsive node is reported by the process check.
       if APICredentials.areRejected(error) { refusal = error }
     }
-    status = node == nil || response?["node"]?.string == node ? response : nil
+    let reported = try response.flatMap { try StatusView(ifFromNode: $0) }
+    // Another node may respond at its address.
+    status = node == nil || reported?.id == node ? reported : nil
     // Without a member list, the voters in the genesis are queried instead.
-    let members = status == nil ? nil : try? api.get("/v1/members")["members"]?.array
+    let members = status == nil ? nil : try api.membersIfAvailable()
     names = NodeNames(members: members ?? [], local: local)
     let addresses =
-      members.map { $0.compactMap { $0["apiAddress"]?.string } }
+      members?.map(\.apiAddress)
       ?? localConfiguration?.genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" }
       ?? []
     let url = APIClient.address(settings.apiURL)
@@ -118,10 +119,7 @@ struct NodeDoctor {
         "process", "running (pid \(process))",
         ["no response at \(settings.apiURL): wait, or see the end of \(log)"])
     }
-    let conditions = (status["troubles"]?.array ?? []).map { condition in
-      let fields = ["name", "reason", "remedy"].map { condition[$0]?.string ?? "" }
-      return "\(fields[0]): \(fields[1]); \(fields[2])"
-    }
+    let conditions = status.conditions?.map(\.text) ?? []
     return CheckResult("process", "running (pid \(process)) and responding", conditions)
   }
 
@@ -129,7 +127,7 @@ struct NodeDoctor {
   /// shown, but is no finding.
   private var swarms: [CheckResult] {
     guard process == nil else {
-      return ProtectionView.all(in: status).map {
+      return (status?.protection ?? []).map {
         CheckResult(
           "swarm", "\($0.name): " + ([$0.summary] + $0.warnings).joined(separator: "; "),
           $0.problems)
@@ -186,9 +184,9 @@ struct NodeDoctor {
 
   private var versions: CheckResult {
     var findings: [String] = []
-    if let processCheck = status?["version"]?.string, processCheck != ThisProgram.version {
+    if let version = status?.version, version != ThisProgram.version {
       findings.append(
-        "the node runs version \(processCheck), this binary is \(ThisProgram.version): "
+        "the node runs version \(version), this binary is \(ThisProgram.version): "
           + "restart the node"
       )
     }
@@ -201,12 +199,12 @@ struct NodeDoctor {
   }
 
   private var peers: CheckResult {
-    let peers = status?["peers"]?.array ?? []
-    let disconnected = peers.filter { $0["connected"]?.bool != true }
+    let peers = status?.peers ?? []
+    let disconnected = peers.filter { !$0.isConnected }
     return CheckResult(
       "peers", "\(peers.count - disconnected.count) of \(peers.count) are connected",
       disconnected.map { peer in
-        "\(names[peer["node"]?.string ?? "?"]) at UDP \(peer["address"]?.string ?? "?") is"
+        "\(names[peer.id]) at UDP \(peer.address) is"
           + " unreachable: start it, fix the network, or remove it from the cluster"
       })
   }

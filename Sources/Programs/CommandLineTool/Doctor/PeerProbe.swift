@@ -1,4 +1,3 @@
-internal import JSONText
 internal import Platform
 internal import Primitives
 internal import ProgramKit
@@ -14,16 +13,16 @@ struct PeerProbe: Sendable {
   /// The offset of its clock from this host's.
   let aheadMilliseconds: Int64
 
-  private init?(at address: String, excluding node: String, _ credentials: APICredentials) {
+  private init?(at address: String, excluding node: String, _ credentials: APICredentials) throws {
     let client = credentials.client(polling: address, milliseconds: 2_000)
     let start = SystemClock.wallMilliseconds
     // A member whose API is unreachable from here may still be reachable by its peers.
-    guard let status = try? client.get("/v1/status"),
-      status["node"]?.string != node, let version = status["version"]?.string,
-      let now = status["now"]?.string.flatMap({ CalendarTime.milliseconds($0) })
+    guard let response = try? client.read("/v1/status"),
+      let status = try StatusView(ifFromNode: response), status.id != node,
+      let now = CalendarTime.milliseconds(status.now)
     else { return nil }
-    name = status["name"]?.string ?? address
-    self.version = version
+    name = status.name ?? address
+    version = status.version
     let middle = (start + SystemClock.wallMilliseconds) / 2
     aheadMilliseconds = Int64(clamping: now) - Int64(clamping: middle)
   }
@@ -33,7 +32,7 @@ struct PeerProbe: Sendable {
     at addresses: [String], excluding node: String, _ credentials: APICredentials
   ) throws -> [PeerProbe] {
     try Threads.map(Array(addresses.prefix(peersMax))) {
-      PeerProbe(at: $0, excluding: node, credentials)
+      try PeerProbe(at: $0, excluding: node, credentials)
     }.compactMap(\.self)
   }
 }

@@ -75,12 +75,12 @@ struct InviteCommands {
   }
 
   private let session: OperatorSession
-  private let old: JSONValue?
+  private let old: MemberView?
   private let address: AdvertisedAddress
   private let apiPort: UInt16
   private let file: String
 
-  private init(host: String, _ session: OperatorSession, replacing old: JSONValue?) throws {
+  private init(host: String, _ session: OperatorSession, replacing old: MemberView?) throws {
     (self.session, self.old) = (session, old)
     guard let given = AdvertisedAddress(host, defaultPort: 1) else {
       throw UsageError("HOST is '\(host)': expected a name or an address, optionally with a port")
@@ -88,8 +88,8 @@ struct InviteCommands {
     if given.numeric.flatMap(PlannedHost.problem) != nil {
       throw UsageError("HOST is '\(host)': expected an address that other hosts can reach")
     }
-    let current = session.members.filter { $0["role"]?.isNull == false }
-    let peers = current.compactMap { AdvertisedAddress($0["transportAddress"]?.string ?? "") }
+    let current = session.members.filter { !$0.isRemoved }
+    let peers = current.compactMap { AdvertisedAddress($0.transportAddress) }
     guard
       given.isLoopback
         ? peers.contains(where: \.isLoopback)
@@ -100,17 +100,17 @@ struct InviteCommands {
           ? "the members cannot reach \(host); use the address at which they see that host"
           : "the members have loopback addresses, which \(host) cannot reach; see cluster plan")
     }
-    func port(_ key: String, _ kind: PortReservation.Kind) throws -> UInt16 {
+    func port(_ address: (MemberView) -> String, _ kind: PortReservation.Kind) throws -> UInt16 {
       if given.isLoopback { return try PortReservation().reserve(kind) }
       let ports = Set(
-        current.compactMap { $0[key]?.string?.split(separator: ":").last.flatMap { UInt16($0) } }
+        current.compactMap { address($0).split(separator: ":").last.flatMap { UInt16($0) } }
       ).subtracting([0])
       return (ports.count == 1 ? ports.first : nil) ?? (kind == .udp ? 4_001 : 8_001)
     }
-    address = given.port == 1 ? given.withPort(try port("transportAddress", .udp)) : given
+    address = given.port == 1 ? given.withPort(try port(\.transportAddress, .udp)) : given
     apiPort = UInt16(
       try session.arguments.integer(
-        "api-port", in: 1...65_535, default: Int(port("apiAddress", .tcp))))
+        "api-port", in: 1...65_535, default: Int(port(\.apiAddress, .tcp))))
     let stem = (given.port == 1 ? address.host : "\(address.host)-\(address.port)").replacing(
       ":", with: "-")
     file = session.arguments.value("to") ?? "\(stem).invitation"
@@ -118,7 +118,7 @@ struct InviteCommands {
 
   private var arguments: ArgumentList { session.arguments }
   private var result: String {
-    old.map { "\(session.name($0["node"])) is replaced and removed; stop it if it runs" }
+    old.map { "\(session.name($0.id)) is replaced and removed; stop it if it runs" }
       ?? "the node has joined"
   }
 
@@ -126,35 +126,26 @@ struct InviteCommands {
     var changes = try session.changes()
     // The file may be missing, or hold anything; `invite` refuses to overwrite other content.
     let written = file == "-" ? nil : try? Invitation(contentsOf: file)
+    let writtenID = written?.id.key.hexadecimal
     if let earlier = changes.last(where: isEarlierAttempt) {
-      if earlier.isInProgress, old?["reachable"]?.bool == false { try session.declareLost(earlier) }
-      if earlier["phase"] != "invited" {
-        session.console.error(
-          "\(earlier["name"]?.string ?? "") has already joined,"
-            + " at \(earlier["address"]?.string ?? "")"
-        )
+      if earlier.isInProgress, let old, !old.isReachable { try session.declareLost(earlier) }
+      if earlier.phase != .invited {
+        session.console.error("\(earlier.name) has already joined, at \(earlier.address)")
         return try session.follow(earlier, result: result)
       }
       let changesTerms = [
         "name", "api-port", "expires", "behind-nat", "tls-name", "certificate", "role",
       ].contains(where: arguments.has)
-      if written?.id == earlier["id"]?.nodeID, written?.token.address.host == address.host,
-        !changesTerms
-      {
+      if writtenID == earlier.id, written?.token.address.host == address.host, !changesTerms {
         return try report(earlier)
       }
       try session.revoke(earlier)
-      session.console.error(
-        "revoked the earlier invitation for \(earlier["address"]?.string ?? "")")
-      changes.removeAll { $0 == earlier }
+      session.console.error("revoked the earlier invitation for \(earlier.address)")
+      changes.removeAll { $0.id == earlier.id }
     }
-    guard
-      file == "-" || !Files.exists(file)
-        || written != nil
-          && !changes.contains(where: {
-            $0["phase"] == "invited" && $0["id"]?.nodeID == written?.id
-          })
-    else {
+    let isUsable = changes.contains { $0.phase == .invited && $0.id == writtenID }
+    let holdsStaleInvitation = written != nil && !isUsable
+    guard file == "-" || !Files.exists(file) || holdsStaleInvitation else {
       throw ConfigurationError(
         source: file,
         reason: "already exists; choose another --to"
@@ -163,19 +154,18 @@ struct InviteCommands {
     return try report(invite(named: newName(changes)))
   }
 
-  private func isEarlierAttempt(_ change: JSONValue) -> Bool {
-    guard change["kind"] == (old == nil ? "add" : "replace"), change["phase"] != "cancelled",
-      change["phase"] != "expired"
-    else { return false }
-    if let old {
-      return change["leaver"] == old["node"] && (change.isInProgress || old["role"]?.isNull == true)
+  private func isEarlierAttempt(_ change: MemberChangeView) -> Bool {
+    guard !change.phase.isAbandoned else { return false }
+    guard let old else {
+      return change.kind == .add && change.isInProgress && change.address == address.description
     }
-    return change.isInProgress && change["address"]?.string == address.description
+    guard change.kind == .replace, change.leaver == old.id else { return false }
+    return change.isInProgress || old.isRemoved
   }
 
-  private func newName(_ changes: [JSONValue]) throws -> String {
+  private func newName(_ changes: [MemberChangeView]) throws -> String {
     let used =
-      (session.members + changes.filter(\.isInProgress)).compactMap { $0["name"]?.string }
+      session.members.compactMap(\.name) + changes.filter(\.isInProgress).map(\.name)
       + session.target.localNodes.map(\.name)
     let highest =
       used.compactMap { $0.hasPrefix("node-") ? Int32($0.dropFirst(5).prefix { $0 != "@" }) : nil }
@@ -183,15 +173,15 @@ struct InviteCommands {
     let name = arguments.value("name") ?? "node-\(max(Int(highest), session.members.count) + 1)"
     try Invitation.check(name: name, source: "--name")
     guard Int(name) == nil else { throw UsageError("--name \(name) would hide node-\(name)") }
-    for member in session.members where member["role"]?.isNull == false {
-      let hasAddress = member["transportAddress"]?.string == address.description
-      guard
-        member == old
-          ? !hasAddress || member["reachable"]?.bool == false
-          : !hasAddress && member["name"]?.string != name
-      else {
+    for member in session.members where !member.isRemoved {
+      let hasAddress = member.transportAddress == address.description
+      // A successor may take its predecessor's name, and its address once it is down.
+      let isReplaced = member.id == old?.id
+      let conflicts =
+        isReplaced ? (hasAddress && member.isReachable) : (hasAddress || member.name == name)
+      guard !conflicts else {
         throw WorkFailure(
-          "the member \(session.name(member["node"])) has this "
+          "the member \(session.name(member.id)) has this "
             + (hasAddress
               ? "address; a rebuilt host can replace it once member list shows it as down" : "name")
         )
@@ -200,11 +190,11 @@ struct InviteCommands {
     return name
   }
 
-  private func invite(named name: String) throws -> JSONValue {
-    let leaver = old?["node"]?.nodeID
+  private func invite(named name: String) throws -> MemberChangeView {
+    let leaver = try old?.nodeID()
     let plan = try session.plan(leaver.map { "?replace=true&leaver=\($0.key.hexadecimal)" } ?? "")
     let role = ControlRole.allCases.first {
-      "\($0)" == arguments.value("role") || $0 == .edge && old?["role"] == "edge"
+      "\($0)" == arguments.value("role") || ($0 == .edge && old?.role == .edge)
     }
     var invitation = try makeInvitation(name, plan)
     invitation.isEdge = role == .edge
@@ -221,7 +211,7 @@ struct InviteCommands {
     if file != "-" {
       try Files.replace(Files.absolute(file), with: JSONLayout.bytes(invitation.json), mode: 0o600)
     }
-    let change: JSONValue
+    let change: MemberChangeView
     do { change = try session.begin(terms, signedWith: plan.key) } catch let refusal as APIRefusal
       where refusal.status < 500
     {
@@ -232,7 +222,7 @@ struct InviteCommands {
     session.target.cluster.remember(invitation.apiURL)
     if plan.leaverMakesBackups {
       session.console.error(
-        "warning: \(session.name(old?["node"])) makes backups;"
+        "warning: \(session.name(old?.id)) makes backups;"
           + " set backup.directory in the new node's node.json"
       )
     }
@@ -248,11 +238,11 @@ struct InviteCommands {
       checkpoint: plan.checkpoint, signedWith: key)
     var invitation = Invitation(
       name: name, token: token, apiPort: apiPort, isEncrypted: plan.isEncrypted)
-    let closed = try session.client.get("/v1/settings")["closedAtNode"]?.array ?? []
+    let settings = try session.settings()
     invitation.access = NodeAccess(
-      closesRegistration: closed.contains("registration"), closesReads: closed.contains("reads"))
-    let peers = session.members.filter { $0["role"]?.isNull == false }.map { member in
-      ["node", "transportAddress", "name"].compactMap { member[$0]?.string }.joined(separator: " ")
+      closesRegistration: settings.nodeClosesRegistration, closesReads: settings.nodeClosesReads)
+    let peers = session.members.filter { !$0.isRemoved }.map { member in
+      [member.id, member.transportAddress, member.name].compactMap(\.self).joined(separator: " ")
         + "\n"
     }
     invitation.files =
@@ -279,12 +269,8 @@ struct InviteCommands {
       return try PrivateAuthority(in: authority).files(
         for: [address.host] + arguments.values("tls-name").map(PrivateAuthority.host))
     }
-    guard
-      !given.isEmpty
-        || !session.members.contains(where: {
-          $0["apiAddress"]?.string?.hasPrefix("https://") == true
-        })
-    else {
+    let usesTLS = session.members.contains { $0.apiAddress.hasPrefix("https://") }
+    if given.isEmpty, usesTLS {
       throw UsageError(
         "the cluster uses TLS, and no \(PrivateAuthority.keyFileName) is beside the "
           + "operator key: pass --certificate and --private-key"
@@ -293,11 +279,10 @@ struct InviteCommands {
     return given
   }
 
-  private func report(_ change: JSONValue) throws -> Int32 {
-    var text =
-      "\(change["name"]?.string ?? "") is invited until \(change["expiresAt"]?.string ?? "")"
-    if change["leaverLost"]?.bool == true {
-      text += "; \(session.name(old?["node"])) is down, and will be evicted"
+  private func report(_ change: MemberChangeView) throws -> Int32 {
+    var text = "\(change.name) is invited until \(change.expiresAt)"
+    if change.isLeaverLost {
+      text += "; \(session.name(old?.id)) is down, and will be evicted"
     }
     if file != "-" {
       text +=
@@ -305,7 +290,7 @@ struct InviteCommands {
         + "root@\(address.host) \(ThisProgram.name) node join - <\(ShellText.quoted(file))"
     }
     guard file == "-" || arguments.has("wait") else {
-      session.console.write(arguments, change.merging(["file": .string(file)]), text + "\n")
+      session.console.write(arguments, change.json.merging(["file": .string(file)]), text + "\n")
       return ExitStatus.success
     }
     session.console.error(text)

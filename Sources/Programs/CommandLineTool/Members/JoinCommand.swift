@@ -44,7 +44,7 @@ struct JoinCommand {
       ]
       var text = "is in \(join.directory)"
       if !arguments.has("no-start"), let change = try join.start(waiting: timeout) {
-        result = result.merging(["change": change])
+        result = result.merging(["change": change.json])
         text = "has joined at \(join.invitation.apiURL), \(JoinProgress.summary(change))"
       }
       console.write(arguments, result, "\(join.invitation.name) \(text)\n")
@@ -178,7 +178,7 @@ struct JoinCommand {
   // MARK: The process
 
   /// Starts the node unless it runs, and returns its change once that has no steps left.
-  private func start(waiting milliseconds: Int) throws -> JSONValue? {
+  private func start(waiting milliseconds: Int) throws -> AdminStatusView.OwnChange? {
     try Files.removeIfPresent(path(NodeConfiguration.refusedFileName))
     var process = JoinProgress.processes(in: directory).first
     if isService {

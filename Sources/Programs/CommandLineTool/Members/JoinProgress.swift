@@ -1,5 +1,4 @@
 internal import Configuration
-internal import JSONText
 internal import Platform
 internal import ProgramKit
 
@@ -44,7 +43,7 @@ enum JoinProgress {
   /// Prints the node's progress, and returns its change once that has no steps left.
   static func follow(
     in directory: String, _ process: ProcessIdentity?, milliseconds: Int, _ console: Console
-  ) throws -> JSONValue {
+  ) throws -> AdminStatusView.OwnChange {
     var (backoff, progress) = (
       Backoff(milliseconds: milliseconds, delayMin: 50, delayMax: 500), ProgressLines(console)
     )
@@ -67,30 +66,36 @@ enum JoinProgress {
         }
         continue
       }
-      // The socket opens once the node has a snapshot.
-      guard let change = (try? AdminRequests.status(of: directory))?["change"], !change.isNull
-      else {
+      guard let change = try ownChange(in: directory) else {
         progress.show("the node is catching up")
         continue
       }
-      if change["removed"]?.bool == true {
+      if change.isRemoved {
         throw WorkFailure("the node was removed; stop it, and join a new one in another --dir")
       }
-      if change["phase"] == "cancelled" {
+      if change.phase == .cancelled {
         throw WorkFailure("the node is a member, but its change was revoked; see member changes")
       }
-      guard change.isInProgress else { return change }
-      progress.show(change["step"]?.string ?? "")
+      guard change.phase.isInProgress else { return change }
+      progress.show(change.step)
     }
     throw WorkFailure("the node is still joining; run the command again, or see member changes")
   }
 
   /// Describes the roles of a node that has joined.
-  static func summary(_ change: JSONValue) -> String {
+  static func summary(_ change: AdminStatusView.OwnChange) -> String {
     let roles =
-      (change["votes"]?.bool == true ? "as a voter" : "without a vote")
-      + (change["validates"]?.bool == true ? " and as a validator" : "")
-    return change["phase"] == "standby"
-      ? "\(roles); \(ScreenText.sanitized(change["step"]?.string ?? ""))" : roles
+      (change.votes ? "as a voter" : "without a vote")
+      + (change.validates ? " and as a validator" : "")
+    return change.phase == .standby ? "\(roles); \(ScreenText.sanitized(change.step))" : roles
+  }
+
+  private static func ownChange(in directory: String) throws -> AdminStatusView.OwnChange? {
+    do {
+      return try AdminRequests.status(of: directory).change
+    } catch  where !(error is MalformedResponse) {
+      // The socket opens once the node has a snapshot.
+      return nil
+    }
   }
 }

@@ -34,32 +34,28 @@ enum MemberChangeCommands {
   ) { arguments, console in
     let text = try arguments.argument(0, "NODE")
     let session = try OperatorSession(arguments, console)
-    let node = try session.member(text)["node"]
-    let result = "\(session.name(node)) is drained"
-    if let change = try session.changes().last(where: {
-      $0.isInProgress && $0["kind"] == "drain" && $0["leaver"] == node
-    }) {
-      if let successor = try arguments.value("to").map(session.member), change["node"] != .null,
-        successor["node"] != change["node"]
-      {
-        throw WorkFailure(
-          "it is being drained to \(session.name(change["node"])); see member revoke")
-      }
-      if arguments.has("force") { try session.declareLost(change) }
-      return try session.follow(change, result: result)
+    let node = try session.member(text)
+    let result = "\(session.name(node.id)) is drained"
+    let earlier = try session.changes().last {
+      $0.isInProgress && $0.kind == .drain && $0.leaver == node.id
     }
     let successor = try arguments.value("to").map(session.member)
-    guard
-      successor.map({ $0["reachable"]?.bool == true && $0["role"] != "edge" && $0["node"] != node })
-        != false
-    else {
-      throw WorkFailure("--to must name another member that is reachable, and not an edge node")
+    if let earlier {
+      if let successor, let chosen = earlier.node, successor.id != chosen {
+        throw WorkFailure("it is being drained to \(session.name(chosen)); see member revoke")
+      }
+      if arguments.has("force") { try session.declareLost(earlier) }
+      return try session.follow(earlier, result: result)
+    }
+    if let successor {
+      guard successor.isReachable, successor.role != .edge, successor.id != node.id else {
+        throw WorkFailure("--to must name another member that is reachable, and not an edge node")
+      }
     }
     let plan = try session.plan(
-      "?leaver=\(node?.string ?? "")"
-        + (successor?["node"]?.string.map { "&successor=\($0)" } ?? ""))
+      "?leaver=\(node.id)" + (successor.map { "&successor=\($0.id)" } ?? ""))
     let change = try session.begin(
-      terms(.drain, leaver: node?.nodeID, plan.seats.map(\.seat)), signedWith: plan.key,
+      terms(.drain, leaver: node.nodeID(), plan.seats.map(\.seat)), signedWith: plan.key,
       isLeaverLost: arguments.has("force"))
     for (swarm, seat) in plan.seats where seat.successor != nil || swarm != Genesis.swarmName {
       let name = seat.successor.map { "\(session.names[$0.key.hexadecimal]) (\($0.key.short))" }
@@ -97,32 +93,34 @@ enum MemberChangeCommands {
       )
     }
     let session = try OperatorSession(arguments, console)
-    let node = try session.member(text)["node"] ?? .null
-    for role in wanted {
-      try role.hasSuffix("validator")
-        ? setValidator(node, role == "validator", session) : setRaftRole(node, role, session)
+    let node = try session.member(text)
+    for name in wanted {
+      if let role = MemberView.Role.allCases.first(where: { "\($0)" == name }) {
+        try setRaftRole(node, role, session)
+      } else {
+        try setValidator(node, validates: name == "validator", session)
+      }
     }
     return ExitStatus.success
   }
 
-  private static func setRaftRole(_ node: JSONValue, _ role: String, _ session: OperatorSession)
-    throws
-  {
+  private static func setRaftRole(
+    _ node: MemberView, _ role: MemberView.Role, _ session: OperatorSession
+  ) throws {
     var backoff = Backoff(milliseconds: session.timeoutMilliseconds, delayMax: 500)
     let reply = try session.client.send(
-      "PUT", "/v1/members/\(node.string ?? "")/role", ["role": .string(role)],
+      "PUT", "/v1/members/\(node.id)/role", ["role": .string("\(role)")],
       retryPolicy: .standard(
-        milliseconds: role == "edge" ? max(session.timeoutMilliseconds, 10_000) : 30_000))
-    let votersMax = try session.client.get("/v1/settings")["settings"]?["votersMax"]?.integer ?? 0
-    var (text, progress) = (
-      "\(session.name(node)) has the role \(role)", ProgressLines(session.console)
-    )
+        milliseconds: role == .edge ? max(session.timeoutMilliseconds, 10_000) : 30_000))
+    let votersMax = try session.settings().votersMax
+    var text = "\(session.name(node.id)) has the role \(role)"
+    var progress = ProgressLines(session.console)
+    let shouldVote = role == .voter
     while session.timeoutMilliseconds > 0 {
-      let voters = (try session.client.get("/v1/members")["members"]?.array ?? []).filter {
-        $0["votes"]?.bool == true
-      }
-      if voters.contains(where: { $0["node"] == node }) == (role == "voter") { break }
-      if role == "voter", voters.count(where: { $0["role"] == "voter" }) >= votersMax {
+      let voters = try session.client.members().filter(\.votes)
+      let votes = voters.contains { $0.id == node.id }
+      if votes == shouldVote { break }
+      if shouldVote, voters.count(where: { $0.role == .voter }) >= votersMax {
         text += ", and votes once fewer than votersMax (\(votersMax)) others do"
         break
       }
@@ -134,36 +132,35 @@ enum MemberChangeCommands {
     session.console.write(session.arguments, reply, text + "\n")
   }
 
-  private static func setValidator(_ node: JSONValue, _ validates: Bool, _ session: OperatorSession)
+  private static func setValidator(_ node: MemberView, validates: Bool, _ session: OperatorSession)
     throws
   {
+    let plan = try session.plan()
     // The swarm of a context or of the environment must not redirect a change of validators.
-    let (plan, swarm) = (try session.plan(), session.arguments.value("swarm") ?? Genesis.swarmName)
+    let swarm = session.arguments.value("swarm") ?? Genesis.swarmName
     guard let chain = plan.seats.first(where: { $0.swarm == swarm })?.seat.chain else {
       throw WorkFailure("there is no swarm \(swarm)")
     }
     let open = try session.changes().filter {
-      ($0.isInProgress || $0["phase"] == "standby")
-        && $0["chains"]?.array?.first?.string == chain.digest.hexadecimal
+      ($0.isInProgress || $0.phase == .standby) && $0.chains.first == chain.digest.hexadecimal
     }
-    for change in open
-    where !validates && change["node"] == node
-      && (change["phase"] == "standby" || change["leaver"] == .null)
-    { try session.revoke(change) }
-    let successor =
-      validates
-      ? node : try session.arguments.value("to").flatMap { try session.member($0)["node"] }
-    let change =
-      try open.last {
-        $0["kind"] == "validators" && $0["node"] == successor ?? .null
-          && $0["leaver"] == (validates ? .null : node)
+    if !validates {
+      // A pending promotion would make the node a validator again.
+      for change in open where change.node == node.id {
+        if change.phase == .standby || change.leaver == nil { try session.revoke(change) }
       }
-      ?? session.begin(
-        terms(
-          .validators, leaver: validates ? nil : node.nodeID,
-          [.init(on: chain, successor: successor?.nodeID)]), signedWith: plan.key)
-    _ = try session.follow(
-      change, result: "\(session.name(node)) is \(validates ? "a" : "not a") validator of \(swarm)")
+    }
+    let leaver = validates ? nil : node
+    let successor = validates ? node : try session.arguments.value("to").map(session.member)
+    let earlier = open.last {
+      $0.kind == .validators && $0.node == successor?.id && $0.leaver == leaver?.id
+    }
+    let seat = ChangeTerms.Seat(on: chain, successor: try successor?.nodeID())
+    let change =
+      try earlier
+      ?? session.begin(terms(.validators, leaver: leaver?.nodeID(), [seat]), signedWith: plan.key)
+    let result = "\(session.name(node.id)) is \(validates ? "a" : "not a") validator of \(swarm)"
+    _ = try session.follow(change, result: result)
   }
 
   private static func terms(_ kind: ChangeTerms.Kind, leaver: NodeID?, _ seats: [ChangeTerms.Seat])
@@ -185,14 +182,14 @@ enum MemberChangeCommands {
     let session = try OperatorSession(arguments, console)
     let changes = try session.changes()
     let rows = changes.map {
-      $0.merging([
-        "id": .text($0["id"]?.string.map { String($0.prefix(8)) }),
-        "node": $0["name"] == "" ? .string(session.name($0["node"])) : $0["name"] ?? .null,
-        "leaver": .string(session.name($0["leaver"])),
+      $0.json.merging([
+        "id": .string(String($0.id.prefix(8))),
+        "node": .string($0.name.isEmpty ? session.name($0.node) : $0.name),
+        "leaver": .string(session.name($0.leaver)),
       ])
     }
     console.write(
-      arguments, ["changes": .array(changes)],
+      arguments, ["changes": .array(changes.map(\.json))],
       SwarmCommands.table(
         .array(rows), ["id", "kind", "node", "address", "leaver", "phase", "step"], console))
     return ExitStatus.success
@@ -216,16 +213,16 @@ enum MemberChangeCommands {
     }
     let session = try OperatorSession(arguments, console)
     let named = try session.changes().filter { change in
-      let address = change["address"]?.string ?? ""
       let labels = [
-        address, AdvertisedAddress(address)?.host, change["name"]?.string,
-        session.name(change["node"]), session.name(change["leaver"]),
+        change.address, AdvertisedAddress(change.address)?.host, change.name,
+        session.name(change.node), session.name(change.leaver),
       ]
-      return !text.isEmpty && labels.contains(text)
-        || text.count >= 4 && change["id"]?.string?.hasPrefix(text) == true
+      let matchesLabel = !text.isEmpty && labels.contains(text)
+      let matchesID = text.count >= 4 && change.id.hasPrefix(text)
+      return matchesLabel || matchesID
     }
     let groups = [
-      named.filter(\.isInProgress), named.filter { $0["phase"] == "standby" },
+      named.filter(\.isInProgress), named.filter { $0.phase == .standby },
       Array(named.suffix(1)),
     ]
     guard let matches = groups.first(where: { !$0.isEmpty }), matches.count == 1 else {
@@ -233,13 +230,12 @@ enum MemberChangeCommands {
         "\(named.isEmpty ? "no" : "more than one") change matches; see member changes")
     }
     let change = try session.revoke(matches[0])
-    guard change["phase"] != "done" else {
+    guard change.phase != .done else {
       throw WorkFailure("the change is already done; see member drain and member remove")
     }
-    let member =
-      change["name"] == "" || change["node"] == .null
-      ? "" : "; \(session.name(change["node"])) has joined, and stays a member"
-    console.write(arguments, change, "revoked\(member)\n")
+    let hasJoined = !change.name.isEmpty && change.node != nil
+    let note = hasJoined ? "; \(session.name(change.node)) has joined, and stays a member" : ""
+    console.write(arguments, change.json, "revoked\(note)\n")
     return ExitStatus.success
   }
 }

@@ -20,46 +20,45 @@ enum MemberCommands {
     ]
   ) { arguments, console in
     let target = try ControlTarget(arguments)
-    let reply = try target.client().get("/v1/members")
+    let reply = try target.client().read("/v1/members")
     if arguments.wantsJSON {
-      console.write(reply)
+      console.write(reply.json)
       return ExitStatus.success
     }
-    let members = reply["members"]?.array ?? []
+    let members: [MemberView] = try reply.field("members")
     let names = NodeNames(members: members, local: target.localNodes)
-    let rows = members.map { (name: names[$0["node"]?.string ?? ""], member: $0) }
+    let rows = members.map { (name: names[$0.id], member: $0) }
       .sorted { NodeNames.precedes($0.name, $1.name) }
     console.write(columns.table(of: rows).text(console))
     return ExitStatus.success
   }
 
-  private static let columns: [ReportField<(name: String, member: JSONValue)>] = [
+  private static let columns: [ReportField<(name: String, member: MemberView)>] = [
     ReportField("name", "NODE", .left) { .text(ScreenText.sanitized($0.name)) },
-    ReportField("node", "ID", .left) {
-      .text($0.member["node"]?.string.map { String($0.prefix(8)) })
-    },
+    ReportField("node", "ID", .left) { .text(String($0.member.id.prefix(8))) },
     ReportField("role", "ROLE", .left) { .text(role(of: $0.member)) },
     ReportField("state", "STATE", .left) {
-      let state = $0.member["state"]?.string
-      return .text(state, state == "alive" ? .green : state == "suspect" ? .yellow : .red)
+      .text($0.member.state, ClusterReport.color(ofState: $0.member.state))
     },
-    ReportField("apiAddress", "API", .left) { .text($0.member["apiAddress"].map(AgentList.cell)) },
+    ReportField("apiAddress", "API", .left) {
+      .text(AgentList.cell(.string($0.member.apiAddress)))
+    },
     ReportField("transportAddress", "PEER ADDRESS", .left) {
-      .text($0.member["transportAddress"].map(AgentList.cell))
+      .text(AgentList.cell(.string($0.member.transportAddress)))
     },
   ]
 
-  private static func role(of member: JSONValue) -> String {
-    guard let role = member["role"]?.string else { return "removed" }
-    if member["leader"]?.bool == true { return "leader" }
-    return member["votes"]?.bool == true ? "voter" : role == "edge" ? role : "learner"
+  private static func role(of member: MemberView) -> String {
+    if member.isRemoved { return "removed" }
+    if member.isLeader { return "leader" }
+    if member.votes { return "voter" }
+    return member.role == .edge ? "edge" : "learner"
   }
 
-  /// Whether a node is a validator. A failure to list the validators does not block a removal.
-  private static func isValidator(_ id: String, _ client: APIClient) -> Bool {
-    guard let reply = try? client.get("/v1/ledger/validators") else { return false }
-    let validators: [JSONValue] = reply["validators"]?.array ?? []
-    return validators.contains { $0["node"]?.string == id }
+  private static func isValidator(_ id: String, _ client: APIClient) throws -> Bool {
+    // A node that cannot list the validators must not block a removal.
+    guard let reply = try? client.read(ValidatorCommands.path) else { return false }
+    return try ValidatorsView(from: reply).validators.contains { $0.node == id }
   }
 
   private static let remove = Subcommand(
@@ -86,7 +85,7 @@ enum MemberCommands {
       ? NodeNames(local: target.localNodes)
       : try NodeNames(querying: client, local: target.localNodes)
     let id = isFullID ? text.lowercased() : try names.id(of: text)
-    if !arguments.has("force"), isValidator(id, client) {
+    if !arguments.has("force"), try isValidator(id, client) {
       throw WorkFailure(
         "\(ScreenText.sanitized(names[id])) is a BFT validator, so removing it may halt finality:"
           + " remove it from the validators first (see member drain, or validators change), "

@@ -33,13 +33,13 @@ enum OperatorCommands {
       throw UsageError(
         "pass --to with a directory that is not a node's: no node may hold the operator key")
     }
-    let id =
+    let id: String =
       try arguments.value("genesis").map { try Genesis(contentsOf: $0).cluster.digest.hexadecimal }
       ?? target.directory.flatMap {
         LocalCluster.exists(in: $0) ? try ClusterFile(in: $0).cluster : nil
       }
-      ?? OperatorSession.target(arguments).client().get("/v1/status")["cluster"]?.string
-    guard let cluster = Digest(hexadecimal: id ?? "").map(ClusterID.init) else {
+      ?? OperatorSession.target(arguments).client().read("/v1/status").field("cluster")
+    guard let cluster = Digest(hexadecimal: id).map(ClusterID.init) else {
       throw WorkFailure("the cluster's ID is unknown; pass --genesis")
     }
     let path = "\(directory)/\(OperatorKey.fileName)"
@@ -146,11 +146,8 @@ enum OperatorCommands {
     let client = APICredentials(token: token.text, authorityFile: target.credentials.authorityFile)
       .client(target.endpoints, retryPolicy: .faultTolerant)
     client.preferredIndex = anonymous.preferredIndex
-    var (reply, backoff) = (
-      try client.get("/v1/access-policy"), Backoff(milliseconds: 3_000, delayMin: 100)
-    )
-    while reply["outdated"] != [], backoff.wait() { reply = try client.get("/v1/access-policy") }
-    for name in reply["outdated"]?.array?.compactMap(\.string) ?? [] {
+    let (reply, outdated) = try waitForPolicy(client)
+    for name in outdated {
       console.error(
         ScreenText.sanitized(
           "warning: \(name) accepts the old token until it has caught up; if it is "
@@ -165,23 +162,29 @@ enum OperatorCommands {
     return ExitStatus.success
   }
 
+  /// Waits briefly until all members enforce the access policy. Returns it, with the names of those
+  /// that are not known to.
+  private static func waitForPolicy(_ client: APIClient) throws -> (JSONValue, outdated: [String]) {
+    var backoff = Backoff(milliseconds: 3_000, delayMin: 100)
+    while true {
+      let reply = try client.read("/v1/access-policy")
+      let outdated: [String]? = try reply.field(ifPresent: "outdated")
+      if outdated == [] || !backoff.wait() { return (reply.json, outdated ?? []) }
+    }
+  }
+
   private static func currentPolicy(_ target: ControlTarget, _ arguments: ArgumentList) throws -> (
     serial: UInt64, isClosed: Bool
   ) {
     let requested = arguments.value("access").map { $0 == "closed" }
     do {
-      let (policy, reply) = try (
-        target.client().get("/v1/access-policy"), target.client().get("/v1/settings")
-      )
-      let forced = reply["closedAtNode"]?.array ?? []
-      let isClosed = ["registration", "reads"].allSatisfy {
-        reply["settings"]?[$0] != "open" || forced.contains(.string($0))
-      }
+      let serial: Int64 = try target.client().read("/v1/access-policy").field("serial")
+      let isClosed = try SettingsView(from: target.client().read("/v1/settings")).isClosed
       // A node must not use up the serials, or talk a secure plan into an open policy.
       let isSecurePlan =
         target.directory.map { Files.exists("\($0)/\(OperatorToken.hashFileName)") } ?? false
       return (
-        min(UInt64(clamping: policy["serial"]?.integer ?? 0), 2 * SystemClock.wallMilliseconds),
+        min(UInt64(clamping: serial), 2 * SystemClock.wallMilliseconds),
         requested ?? (isClosed || isSecurePlan)
       )
     } catch let refusal as APIRefusal where refusal.status == 401 {

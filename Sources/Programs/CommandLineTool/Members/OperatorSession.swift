@@ -22,7 +22,7 @@ struct OperatorSession {
   let target: ControlTarget
   let client: APIClient
   /// The members when the command began, removed ones included.
-  let members: [JSONValue]
+  let members: [MemberView]
   let names: NodeNames
   let timeoutMilliseconds: Int
 
@@ -30,15 +30,12 @@ struct OperatorSession {
     (self.arguments, self.console) = (arguments, console)
     timeoutMilliseconds = try Self.timeout(arguments)
     target = try Self.target(arguments)
-    members = try target.client().get("/v1/members")["members"]?.array ?? []
+    members = try target.client().members()
     names = NodeNames(members: members, local: target.localNodes)
     // The node that was named may be the one that leaves.
     let scheme = APIClient.address(target.endpoints[0]).prefix(5)
-    let others = members.filter { $0["reachable"]?.bool == true }.compactMap {
-      $0["apiAddress"]?.string
-    }.filter { $0.hasPrefix(scheme) }
-    let down = members.filter { $0["reachable"]?.bool != true || $0["role"]?.isNull == true }
-      .compactMap { $0["apiAddress"]?.string }
+    let others = members.filter(\.isReachable).map(\.apiAddress).filter { $0.hasPrefix(scheme) }
+    let down = members.filter { !$0.isReachable || $0.isRemoved }.map(\.apiAddress)
     let endpoints = target.endpoints.filter { !down.contains($0) } + others
     client = target.credentials.client(
       endpoints + target.endpoints, retryPolicy: .standard(milliseconds: 30_000))
@@ -78,62 +75,73 @@ struct OperatorSession {
     return try Files.absolute(path)
   }
 
-  func member(_ text: String) throws -> JSONValue {
+  func member(_ text: String) throws -> MemberView {
     let id = try names.id(of: text)
-    guard let member = members.first(where: { $0["node"]?.string == id }) else {
+    guard let member = members.first(where: { $0.id == id }) else {
       throw WorkFailure("\(text) is not a member")
     }
     return member
   }
 
-  func name(_ id: JSONValue?) -> String { ScreenText.sanitized(id?.string.map { names[$0] } ?? "") }
+  /// Returns a node's name for output; empty for no node.
+  func name(_ id: String?) -> String { ScreenText.sanitized(id.map { names[$0] } ?? "") }
 
-  func changes() throws -> [JSONValue] { try client.get(Self.path)["changes"]?.array ?? [] }
+  func changes() throws -> [MemberChangeView] { try client.read(Self.path).field("changes") }
+
+  func settings() throws -> SettingsView { try SettingsView(from: client.read("/v1/settings")) }
 
   /// Fetches the chains that a change affects, and checks that the operator key is for this
   /// cluster.
   func plan(_ query: String = "") throws -> ChangePlan {
     let path = try Self.keyFile(arguments)
-    return try ChangePlan(client.get("/v1/member-plan" + query), keyFile: path)
+    return try ChangePlan(client.read("/v1/member-plan" + query), keyFile: path)
   }
 
   func begin(_ terms: ChangeTerms, signedWith key: OperatorKey, isLeaverLost: Bool = false) throws
-    -> JSONValue
+    -> MemberChangeView
   {
     let change = MemberChange(
       terms, signature: terms.signature(by: key.signingKey), isLeaverLost: isLeaverLost)
-    return try client.send("POST", Self.path, ["change": .string(Hexadecimal.text(change.encoded))])
+    return try send("POST", Self.path, ["change": .string(Hexadecimal.text(change.encoded))])
   }
 
   @discardableResult
-  func revoke(_ change: JSONValue) throws -> JSONValue {
-    try client.send("DELETE", "\(Self.path)/\(change["id"]?.string ?? "")")
+  func revoke(_ change: MemberChangeView) throws -> MemberChangeView {
+    try send("DELETE", "\(Self.path)/\(change.id)")
   }
 
-  func declareLost(_ change: JSONValue) throws {
-    _ = try client.send("PUT", "\(Self.path)/\(change["id"]?.string ?? "")/lost")
+  func declareLost(_ change: MemberChangeView) throws {
+    _ = try client.send("PUT", "\(Self.path)/\(change.id)/lost")
   }
 
   /// Prints the steps of a change until it ends, and then `result`. The cluster goes on without it.
-  func follow(_ first: JSONValue, result: String) throws -> Int32 {
-    var (change, progress) = (first, ProgressLines(console))
+  func follow(_ first: MemberChangeView, result: String) throws -> Int32 {
+    var change = first
+    var progress = ProgressLines(console)
     var backoff = Backoff(milliseconds: timeoutMilliseconds, delayMin: 100, delayMax: 500)
     while change.isInProgress, timeoutMilliseconds > 0 {
-      progress.show(change["step"]?.string ?? "")
+      progress.show(change.step)
       guard backoff.wait() else {
         throw WorkFailure(
           "the change is still under way; run the command again, or see member changes")
       }
-      do { change = try changes().first { $0["id"] == first["id"] } ?? change } catch
-        where client.hasGivenUp(error)
-      { progress.show("\(error)") }
+      do {
+        change = try changes().first { $0.id == first.id } ?? change
+      } catch  where client.hasGivenUp(error) {
+        progress.show("\(error)")
+      }
     }
-    guard change["phase"] != "cancelled", change["phase"] != "expired" else {
-      throw WorkFailure("the change is \(change["phase"]?.string ?? "")")
-    }
-    let step = ScreenText.sanitized(change["step"]?.string ?? "")
-    console.write(arguments, change, (change["phase"] == "done" ? result : step) + "\n")
+    guard !change.phase.isAbandoned else { throw WorkFailure("the change is \(change.phase)") }
+    let text = change.phase == .done ? result : ScreenText.sanitized(change.step)
+    console.write(arguments, change.json, text + "\n")
     return ExitStatus.success
+  }
+
+  private func send(_ method: String, _ path: String, _ body: JSONValue? = nil) throws
+    -> MemberChangeView
+  {
+    let response = try client.send(method, path, body)
+    return try MemberChangeView(from: ResponseDecoder(response, to: "\(method) \(path)"))
   }
 }
 
@@ -148,9 +156,10 @@ struct ChangePlan {
   let isEncrypted: Bool
   let leaverMakesBackups: Bool
 
-  fileprivate init(_ reply: JSONValue, keyFile: String) throws {
-    (key, directory) = (try OperatorKey(contentsOf: keyFile), Files.parent(of: keyFile))
-    genesis = try Genesis(decoding: Hexadecimal.bytes(reply["genesis"]?.string ?? "") ?? [])
+  fileprivate init(_ reply: ResponseDecoder, keyFile: String) throws {
+    key = try OperatorKey(contentsOf: keyFile)
+    directory = Files.parent(of: keyFile)
+    genesis = try Genesis(decoding: Self.bytes(reply.field("genesis")))
     guard genesis.cluster == key.cluster else {
       throw ConfigurationError(
         source: keyFile,
@@ -159,20 +168,25 @@ struct ChangePlan {
           + "\(genesis.cluster.digest.short)"
       )
     }
-    checkpoint = try reply["checkpoint"]?.string.flatMap(Hexadecimal.bytes).map {
-      try EpochCheckpoint(decoding: $0)
+    checkpoint = try reply.field("checkpoint", as: ResponseDecoder?.self).map {
+      try EpochCheckpoint(decoding: Self.bytes($0))
     }
-    seats = (reply["seats"]?.array ?? []).compactMap { seat in
-      seat["chain"]?.nodeID.map {
-        (
-          seat["swarm"]?.string ?? "",
-          ChangeTerms.Seat(on: ChainID(digest: $0.key), successor: seat["successor"]?.nodeID)
-        )
-      }
+    seats = try reply.field("seats", as: [ResponseDecoder].self).map { entry in
+      let chain = ChainID(digest: try Self.digest(entry.field("chain")))
+      let successor = try entry.field("successor", as: ResponseDecoder?.self).map(Self.digest)
+      let seat = ChangeTerms.Seat(on: chain, successor: successor.map(NodeID.init))
+      return (try entry.field("swarm"), seat)
     }
-    (isEncrypted, leaverMakesBackups) = (
-      reply["encrypted"]?.bool == true, reply["leaverMakesBackups"]?.bool == true
-    )
+    isEncrypted = try reply.field("encrypted")
+    leaverMakesBackups = try reply.field("leaverMakesBackups")
+  }
+
+  private static func bytes(_ field: ResponseDecoder) throws -> [UInt8] {
+    try field.require(Hexadecimal.bytes(String(from: field)), "hexadecimal")
+  }
+
+  private static func digest(_ field: ResponseDecoder) throws -> Digest {
+    try field.require(Digest(hexadecimal: String(from: field)), "an id")
   }
 }
 
@@ -190,8 +204,12 @@ struct ProgressLines {
   }
 }
 
-extension JSONValue {
-  var nodeID: NodeID? { string.flatMap { Digest(hexadecimal: $0) }.map(NodeID.init) }
-  /// Whether this is a membership change that has steps left.
-  var isInProgress: Bool { ["invited", "joined", "running"].contains(self["phase"]?.string) }
+extension MemberView {
+  /// Returns the id in the form that the operator signs.
+  func nodeID() throws -> NodeID {
+    guard let key = Digest(hexadecimal: id) else {
+      throw WorkFailure("the member list has the invalid id '\(ScreenText.sanitized(id))'")
+    }
+    return NodeID(key: key)
+  }
 }

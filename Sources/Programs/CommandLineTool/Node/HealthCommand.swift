@@ -84,25 +84,15 @@ struct HealthEndpoint {
     let connection = HTTPConnection(
       certificateAuthorityPath: certificate, verifiesHostname: !isNodeCertificate,
       isCancelled: { false })
+    let path = isLive ? "/health" : "/ready"
     do {
       let response = try connection.send(
-        method: "GET", url: url + (isLive ? "/health" : "/ready"),
+        method: "GET", url: url + path,
         timeoutMilliseconds: milliseconds)
       guard response.status == 200 else { return (false, ": \(APIRefusal(response).detail)") }
       // Only the status code decides; the body is informational.
-      let conditions = (try? JSONValue.parse(response.body))?["troubles"]?.array ?? []
-      var names: [String] = []
-      for condition in conditions {
-        guard let name = condition["name"]?.string else { continue }
-        if name == "memories-lost" || name == "swarms-orphaned" {
-          warning("\(name): \(condition["reason"]?.string ?? "")")
-        } else {
-          names.append(name)
-        }
-      }
-      return (
-        true, names.isEmpty ? "" : ", with health conditions: \(names.joined(separator: ", "))"
-      )
+      guard let body = try? JSONValue.parse(response.body) else { return (true, "") }
+      return (true, Self.details(ResponseDecoder(body, to: "GET \(path)"), warning: warning))
     } catch {
       switch error.reason {
       // An untrusted certificate is no reason to restart the process.
@@ -114,5 +104,24 @@ struct HealthEndpoint {
         return (false, ": \(error)")
       }
     }
+  }
+
+  /// Returns what follows "ready". Scripts take its absence to mean that the node has caught up.
+  private static func details(_ response: ResponseDecoder, warning: (String) -> Void) -> String {
+    let conditions: [ConditionView]
+    do {
+      conditions = try ConditionView.all(in: response) ?? []
+    } catch {
+      return ", but \(error)"
+    }
+    var names: [String] = []
+    for condition in conditions {
+      if condition.name == "memories-lost" || condition.name == "swarms-orphaned" {
+        warning("\(condition.name): \(condition.reason)")
+      } else {
+        names.append(condition.name)
+      }
+    }
+    return names.isEmpty ? "" : ", with health conditions: \(names.joined(separator: ", "))"
   }
 }

@@ -51,15 +51,18 @@ enum SwarmCommands {
     "health", "Check a swarm's health and usage", details: "Exits 1 unless the swarm is healthy.",
     example: ("", "with the reasons")
   ) { arguments, console, client, path in
-    let reply = try client.get(path + "/health")
-    return print(reply, arguments, console) && reply["status"] == "healthy"
+    let reply = try client.read(path + "/health")
+    let health = try SwarmHealthView(from: reply)
+    print(reply.json, arguments, console)
+    return health.status == .healthy
   }
 
   private static let genesis = command(
     "genesis", "Print the genesis that verifies a swarm's proofs",
     example: (" > testing.json", "save it for --genesis")
   ) { _, console, client, path in
-    console.write(try client.get(path + "/genesis")["genesis"] ?? .null)
+    console.write(
+      try client.read(path + "/genesis").field("genesis", as: ResponseDecoder.self).json)
     return true
   }
 
@@ -103,7 +106,7 @@ enum SwarmCommands {
     let removed = try arguments.list("remove").map { "/hosts/\(try target.node($0))\(query)" }
     // An addition would wait for the dead hosts.
     let evictsFirst =
-      try arguments.has("force") && client.get(path + "/health")["status"] == "unhealthy"
+      try arguments.has("force") && health(of: path, client).status == .unhealthy
     let steps = [("PUT", added), ("DELETE", removed)]
     for (method, suffixes) in evictsFirst ? steps.reversed() : steps {
       if method == "DELETE", arguments.has("force") {
@@ -111,14 +114,12 @@ enum SwarmCommands {
       }
       for suffix in suffixes {
         try change(method, suffix, of: path, client, arguments, console) {
-          $0?["hosts"]?.array?.allSatisfy { $0["state"] == "active" } ?? true
+          $0.hosts.allSatisfy { $0.state == .active }
         }
       }
     }
     if arguments.has("force") {
-      for reason in try client.get(path + "/health")["reasons"]?.array ?? [] {
-        console.error(cell("", reason))
-      }
+      for reason in try reasons(of: path, client) { console.error(reason) }
     }
     return print(try client.get(path), arguments, console)
   }
@@ -127,7 +128,7 @@ enum SwarmCommands {
   private static func beginEvictions(_ suffixes: [String], of path: String, _ client: APIClient)
     throws
   {
-    let hosts = try client.get(path)["hosts"]?.array?.compactMap { $0["node"]?.string } ?? []
+    let hosts = try SwarmView(from: client.read(path)).hosts.map(\.id)
     guard hosts.contains(where: { host in !suffixes.contains { $0.contains(host) } }) else {
       throw WorkFailure(
         "the last host cannot be removed; terminate the swarm, and restore or recover it")
@@ -152,20 +153,17 @@ enum SwarmCommands {
       """, options: [.flag("force", "skip draining and the last backup"), timeout],
     example: ("", "wait until the name is free")
   ) { arguments, console, client, path in
-    let id = try client.get(path)["id"]
+    let id = try SwarmView(from: client.read(path)).id
     let reply = try change(
       "DELETE", arguments.has("force") ? "?force=true" : "", of: path, client, arguments, console
-    ) { $0?["state"] != "draining" }
-    if reply?["state"] == "active", reply?["id"] == id {
-      for reason in try client.get(path + "/health")["reasons"]?.array ?? [] {
-        console.error(cell("", reason))
-      }
+    ) { $0.state != .draining }
+    if let reply, reply.state == .active, reply.id == id {
+      for reason in try reasons(of: path, client) { console.error(reason) }
       throw WorkFailure(
         "the swarm is not terminated, because its last backup failed; fix that, or pass --force")
     }
-    let (name, state) = (
-      try arguments.swarmName(), reply?["state"] == "draining" ? "draining" : "terminated"
-    )
+    let name = try arguments.swarmName()
+    let state = reply?.state == .draining ? "draining" : "terminated"
     console.write(
       arguments, ["name": .string(name), "state": .string(state)], "\(name) is \(state)\n")
     return true
@@ -176,29 +174,39 @@ enum SwarmCommands {
   @discardableResult
   private static func change(
     _ method: String, _ suffix: String, of path: String, _ client: APIClient,
-    _ arguments: ArgumentList, _ console: Console, isDone: (JSONValue?) -> Bool
-  ) throws -> JSONValue? {
+    _ arguments: ArgumentList, _ console: Console, isDone: (SwarmView) -> Bool
+  ) throws -> SwarmView? {
     let waitMax = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 360_000
-    var swarm: JSONValue? = try client.send(method, path + suffix, key: APIClient.freshKey())
-    var (backoff, printedReasons, nextReport) = (
-      Backoff(milliseconds: waitMax), Set<String>(), SystemClock.milliseconds + 5_000
-    )
+    let response = try client.send(method, path + suffix, key: APIClient.freshKey())
+    var swarm = try SwarmView(from: ResponseDecoder(response, to: "\(method) \(path)\(suffix)"))
+    var backoff = Backoff(milliseconds: waitMax)
+    var printedReasons = Set<String>()
+    var nextReport = SystemClock.milliseconds + 5_000
     while waitMax > 0, !isDone(swarm) {
       guard backoff.wait() else {
         throw WorkFailure("the change is still under way; see swarm health")
       }
       do {
-        swarm = try client.get(path)
+        swarm = try SwarmView(from: client.read(path))
         guard SystemClock.milliseconds >= nextReport else { continue }
         nextReport += 5_000
-        for reason in try client.get(path + "/health")["reasons"]?.array?.map({ cell("", $0) })
-          ?? [] where printedReasons.insert(reason).inserted
-        { console.error(reason) }
+        for reason in try reasons(of: path, client) where printedReasons.insert(reason).inserted {
+          console.error(reason)
+        }
       } catch let refusal as APIRefusal where refusal.kind == "unknown-swarm" {
-        swarm = nil
+        return nil
       }
     }
     return swarm
+  }
+
+  private static func health(of path: String, _ client: APIClient) throws -> SwarmHealthView {
+    try SwarmHealthView(from: client.read(path + "/health"))
+  }
+
+  /// Returns the reasons why a swarm is not healthy, for output.
+  private static func reasons(of path: String, _ client: APIClient) throws -> [String] {
+    try health(of: path, client).reasons.map(ScreenText.sanitized)
   }
 
   // MARK: Output
@@ -232,7 +240,8 @@ enum SwarmCommands {
 
   private static func cell(_ key: String, _ value: JSONValue) -> String {
     if value.isNull || value == [] { return "-" }
-    if key == "protection", case let view = ProtectionView(value) {
+    // Only a health check has this field, and its command has already rejected a malformed one.
+    if key == "protection", let view = try? ProtectionView(from: ResponseDecoder(value, to: key)) {
       return ([view.summary] + view.warnings).joined(separator: "; ")
     }
     if key.hasSuffix("Bytes"), let bytes = value.integer { return SwarmLimits.text(bytes: bytes) }

@@ -66,7 +66,8 @@ enum SwarmCreation {
         try Files.moveIfPresent(stale, to: "\(stale).\(SystemClock.wallMilliseconds)")
       }
       console.write(arguments, swarm, SwarmCommands.text(of: swarm, console))
-      isReady = isReady && swarm["state"] == "active"
+      let state = try SwarmView(from: ResponseDecoder(swarm, to: "POST /v1/swarms")).state
+      isReady = isReady && state == .active
     }
     if !isReady { console.error("the hosts are not ready yet; see swarm health") }
     return isReady ? ExitStatus.success : ExitStatus.failure
@@ -97,7 +98,7 @@ enum SwarmCreation {
     let client = cluster.credentials.client(
       cluster.endpoints, retryPolicy: .standard(milliseconds: 30_000))
     let existingNames =
-      try client.get("/v1/swarms")["swarms"]?.array?.map { $0["name"]?.string } ?? []
+      try client.read("/v1/swarms").field("swarms", as: [SwarmView].self).map(\.name)
     for name in SwarmEnvironment.allCases.map({ "\($0)" }) where !existingNames.contains(name) {
       _ = try create(
         name, [JSONMember(key: "environment", value: .string(name))], client,

@@ -24,14 +24,14 @@ enum SwarmFileCommands {
     ], positionalMax: 1,
     examples: [.init("swarm purge testing --dir swarm/node-1", "after swarm terminate")]
   ) { arguments, console in
-    let reply = try AdminRequests.send(
+    let reply = try AdminRequests.read(
       AdminRequests.line(
         arguments.has("orphaned")
           ? ["command": "purge", "orphaned": .bool(true)] : ["command": "purge"]),
-      toNodeIn: Files.absolute(arguments.required("dir")),
+      fromNodeIn: Files.absolute(arguments.required("dir")),
       swarm: arguments.swarmName(), timeoutMilliseconds: timeoutMilliseconds)
-    console.write(
-      arguments, reply, "directories deleted from the trash: \(reply["purged"]?.integer ?? 0)\n")
+    let count: Int64 = try reply.field("purged")
+    console.write(arguments, reply.json, "directories deleted from the trash: \(count)\n")
     return ExitStatus.success
   }
 

@@ -73,17 +73,18 @@ struct SwarmInstaller {
     // The original may have run on until it was terminated during the replay.
     let (reply, memories) = try create(from: archives, trust: trust) { _ = try check() }
     console.line(
-      reply["resumed"]?.bool == true
+      reply.wasResumed
         ? "\(name) was already restored from this data; to start again, terminate it first"
         : "restored \(name) on \(node.settings.name); memories: \(memories)")
     if isCopy, !original.scope.webhooks.isEmpty {
       console.error("its webhooks are paused; POST /webhooks/ID/resend resumes one")
     }
-    let missing =
-      protects
-      ? try (admin == nil ? grow(like: original.record) : [])
-        + (reply["missing"]?.array?.compactMap(\.string) ?? [])
-      : gaps(original)
+    let missing: [String]
+    if protects {
+      missing = try (admin == nil ? grow(like: original.record) : []) + reply.missing
+    } else {
+      missing = gaps(original)
+    }
     for line in missing { console.error("missing: \(line)") }
     if !protects, !missing.isEmpty {
       console.error("repeat the command with --protect to restore that too")
@@ -120,7 +121,7 @@ struct SwarmInstaller {
   }
 
   private func create(from archives: ArchiveSet, trust: Genesis?, beforeCommit: () throws -> Void)
-    throws -> (JSONValue, memories: Int)
+    throws -> (RestoreReply, memories: Int)
   {
     try TemporaryDirectory.withExclusive("swarm", in: "\(node.dataDirectory)/restoring") {
       staging in
@@ -143,12 +144,11 @@ struct SwarmInstaller {
             + "\(restored.genesis.swarm?.directoryName ?? name)/\(Genesis.fileName)")
 
       }
-      return (
-        try send([
-          "command": "restore", "from": .string(staging), "allowCopy": .bool(isCopy),
-          "protect": .bool(protects), "join": .bool(validators.first != node.node),
-        ]), report.memories
-      )
+      let reply = try send([
+        "command": "restore", "from": .string(staging), "allowCopy": .bool(isCopy),
+        "protect": .bool(protects), "join": .bool(validators.first != node.node),
+      ])
+      return (try RestoreReply(from: reply), report.memories)
     }
   }
 
@@ -172,20 +172,10 @@ struct SwarmInstaller {
     ]
     var (backoff, printed) = (Backoff(milliseconds: waitMilliseconds), Set<String>())
     while true {
-      let reply = try send(request)
-      guard let reason = reply["waiting"]?.string.map(ScreenText.sanitized) else {
-        let (hosts, validators) = (
-          Int(reply["hosts"]?.integer ?? 0), Int(reply["validators"]?.integer ?? 0)
-        )
-        console.line("hosts: \(hosts); validators: \(validators)")
-        return
-          (hosts < old.intendedHosts
-          ? [
-            "\(old.intendedHosts - hosts) of \(old.intendedHosts) hosts, because no other node "
-              + "is reachable and eligible; add nodes, then use swarm hosts"
-          ] : [])
-          + (validators < hosts
-            ? ["\(hosts - validators) validators; use validators change --swarm \(name)"] : [])
+      let reply = try GrowthReply(from: send(request))
+      guard let reason = reply.waitingFor.map(ScreenText.sanitized) else {
+        console.line("hosts: \(reply.hosts); validators: \(reply.validators)")
+        return shortfall(of: reply, intendedHosts: Int64(old.intendedHosts))
       }
       if printed.insert(reason).inserted { console.error("waiting for \(reason)") }
       guard backoff.wait() else {
@@ -195,9 +185,50 @@ struct SwarmInstaller {
     }
   }
 
-  private func send(_ request: JSONValue) throws -> JSONValue {
-    try AdminRequests.send(
-      AdminRequests.line(request), toNodeIn: node.directory,
+  private func shortfall(of reply: GrowthReply, intendedHosts: Int64) -> [String] {
+    var lines: [String] = []
+    if reply.hosts < intendedHosts {
+      lines.append(
+        "\(intendedHosts - reply.hosts) of \(intendedHosts) hosts, because no other node "
+          + "is reachable and eligible; add nodes, then use swarm hosts")
+    }
+    if reply.validators < reply.hosts {
+      lines.append(
+        "\(reply.hosts - reply.validators) validators; use validators change --swarm \(name)")
+    }
+    return lines
+  }
+
+  private func send(_ request: JSONValue) throws -> ResponseDecoder {
+    try AdminRequests.read(
+      AdminRequests.line(request), fromNodeIn: node.directory,
       timeoutMilliseconds: Self.requestMilliseconds)
+  }
+}
+
+/// The response to the admin command `restore`. Releases before 0.9 lack both fields.
+private struct RestoreReply: ResponseDecodable {
+  /// Whether an earlier run had already created the swarm.
+  let wasResumed: Bool
+  /// The protection that could not be restored.
+  let missing: [String]
+
+  init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    wasResumed = try decoder.field(ifPresent: "resumed") ?? false
+    missing = try decoder.field(ifPresent: "missing") ?? []
+  }
+}
+
+/// The response to the admin command `grow`.
+private struct GrowthReply: ResponseDecodable {
+  /// `nil` once the swarm cannot grow further.
+  let waitingFor: String?
+  let hosts: Int64
+  let validators: Int64
+
+  init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    waitingFor = try decoder.field("waiting")
+    hosts = try decoder.field("hosts")
+    validators = try decoder.field("validators")
   }
 }

@@ -43,16 +43,20 @@ package struct ClusterSample: Sendable {
   /// All nodes that responded.
   let nodes: [NodeSample]
   /// The members, as listed by `observer`.
-  let members: [JSONValue]
+  let members: [MemberView]
+  /// The protection of each swarm, as `observer` reports it.
+  let protection: [ProtectionView]
   /// A page of the open questions of the last hour.
   let questions: JSONValue?
 
   package init(
-    observer: NodeSample, nodes: [NodeSample], members: [JSONValue], questions: JSONValue? = nil
+    observer: NodeSample, nodes: [NodeSample], members: [MemberView],
+    protection: [ProtectionView] = [], questions: JSONValue? = nil
   ) {
     self.observer = observer
     self.nodes = nodes
     self.members = members
+    self.protection = protection
     self.questions = questions
   }
 }
@@ -113,7 +117,7 @@ package struct ClusterPoller {
     // If the observer has gone down since its last response, some fields are missing for one round.
     let client = credentials.client(
       polling: observer.endpoint, milliseconds: milliseconds)
-    let members = (try? client.get("/v1/members"))?["members"]?.array ?? []
+    let members = try client.membersIfAvailable() ?? []
     if questionsDue <= SystemClock.milliseconds {
       questionsDue = SystemClock.milliseconds + ClusterPoller.questionsInterval
       let now = observer.status["now"]?.string.flatMap { CalendarTime.milliseconds($0) } ?? 0
@@ -123,12 +127,13 @@ package struct ClusterPoller {
     }
     let seedNodes = nodes.filter { seeds.contains($0.endpoint) }.map(\.node)
     if !members.isEmpty {
-      discoveredEndpoints = members.filter { member in
-        member["role"]?.string != nil && !seedNodes.contains(member["node"]?.string ?? "")
-      }.compactMap { $0["apiAddress"]?.string }
-        .map { APICredentials.url(ofMember: $0, listedBy: observer.endpoint) }
+      discoveredEndpoints = members.filter { !$0.isRemoved && !seedNodes.contains($0.id) }
+        .map { APICredentials.url(ofMember: $0.apiAddress, listedBy: observer.endpoint) }
         .filter { !seeds.contains($0) }.prefix(ClusterPoller.discoveredMax).map(\.self)
     }
-    return ClusterSample(observer: observer, nodes: nodes, members: members, questions: questions)
+    let status = ResponseDecoder(observer.status, to: "GET /v1/status")
+    return ClusterSample(
+      observer: observer, nodes: nodes, members: members,
+      protection: try ProtectionView.all(in: status), questions: questions)
   }
 }

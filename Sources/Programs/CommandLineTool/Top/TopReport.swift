@@ -20,27 +20,25 @@ package struct TopReport {
       }.first.map { NodeProgress(latest: sample, baseline: $0) }
     }
     self.progress = progress
-    members = latest.members.filter { $0["role"]?.string != nil }.map { member in
-      let node = member["node"]?.string ?? ""
+    members = latest.members.filter { !$0.isRemoved }.map { member in
+      let node = member.id
       let sample = latest.nodes.first { $0.node == node }
-      let isReachable = member["reachable"]?.bool == true
-      let state = ScreenText.sanitized(member["state"]?.string ?? "unknown")
+      let state = ScreenText.sanitized(member.state)
+      let followerRole = member.votes ? "voter" : "learner"
       return TopMember(
-        node: node, name: TopReport.name(of: member), address: member["apiAddress"]?.string,
-        state: state == "alive" && !isReachable ? "cut off" : state,
-        role: member["leader"]?.bool == true
-          ? "leader" : member["votes"]?.bool == true ? "voter" : "learner",
+        node: node, name: TopReport.name(of: member), address: member.apiAddress,
+        state: state == "alive" && !member.isReachable ? "cut off" : state,
+        role: member.isLeader ? "leader" : followerRole,
         lag: TopReport.lag(node, latest), sample: sample,
         progress: progress.first { $0.latest.node == node })
     }
     .sorted { NodeNames.precedes($0.name, $1.name) }
   }
 
-  private static func name(of member: JSONValue) -> String {
-    let address = member["apiAddress"]?.string ?? ""
+  private static func name(of member: MemberView) -> String {
     // Older nodes report no names.
-    let name = member["name"]?.string ?? address.split(separator: "/").last.map(String.init)
-    return ScreenText.sanitized(name ?? String((member["node"]?.string ?? "?").prefix(8)))
+    let name = member.name ?? member.apiAddress.split(separator: "/").last.map(String.init)
+    return ScreenText.sanitized(name ?? String(member.id.prefix(8)))
   }
 
   /// Returns a node's lag as reported by the observer, or the observer's lag as reported by the
@@ -141,7 +139,7 @@ package struct TopReport {
     return groups.map { "\($0.nodes.joined(separator: ", ")): \($0.text)" }
   }
 
-  private var protection: [ProtectionView] { ProtectionView.all(in: latest.observer.status) }
+  private var protection: [ProtectionView] { latest.protection }
 
   /// A short summary of the cluster's health.
   private var verdict: (text: String, color: Console.Color) {

@@ -28,8 +28,8 @@ package enum AdminRequests {
   }
 
   /// Returns the status of the node that runs in a directory.
-  package static func status(of directory: String) throws -> JSONValue {
-    try send(line(["command": "status"]), toNodeIn: directory)
+  package static func status(of directory: String) throws -> AdminStatusView {
+    try AdminStatusView(from: read(line(["command": "status"]), fromNodeIn: directory))
   }
 
   /// Encodes a request as a single line for the admin socket.
@@ -84,5 +84,16 @@ package enum AdminRequests {
     let response = try JSONValue.parse(Array(text.utf8))
     if let reason = response["error"]?.string { throw Refusal(description: reason) }
     return response
+  }
+
+  /// Like `send`, for a response that is to be decoded.
+  package static func read(
+    _ line: String, fromNodeIn directory: String, swarm: String? = nil,
+    timeoutMilliseconds: Int = defaultTimeoutMilliseconds
+  ) throws -> ResponseDecoder {
+    let command = try JSONValue.parse(Array(line.utf8))["command"]?.string ?? line
+    let response = try send(
+      line, toNodeIn: directory, swarm: swarm, timeoutMilliseconds: timeoutMilliseconds)
+    return ResponseDecoder(response, to: "the admin command \(command)")
   }
 }

@@ -1,7 +1,6 @@
-internal import HTTPClient
-internal import JSONText
-internal import Platform
 package import Configuration
+internal import HTTPClient
+internal import Platform
 
 /// The cluster that a command addresses. The first of these names it: `--api`, `--dir` or
 /// `--context`; `$SWARMORACLE_API`; `$SWARMORACLE_CONTEXT`; the current context; `./swarm`;
@@ -93,17 +92,16 @@ package struct ClusterTarget: Sendable {
   private func discover(among candidates: [String]) throws -> [String] {
     let credentials = try credentials(swarm: nil)
     for url in candidates {
-      var members: [JSONValue] = []
+      var members: [MemberView] = []
       do {
-        members =
-          try credentials.client(polling: url, milliseconds: 2_000).get("/v1/members")["members"]?
-          .array ?? []
+        members = try credentials.client(polling: url, milliseconds: 2_000).members()
       } catch {
-        // The command reports bad credentials, and a swarm's token is not valid here.
+        // The command reports bad credentials, and a swarm's token is not valid here. After any
+        // other error the address may no longer be a node's.
         guard (error as? APIRefusal)?.status == 401 else { continue }
       }
       func addresses(areRemoved: Bool) -> [String] {
-        members.filter { $0["role"]?.isNull == areRemoved }.compactMap { $0["apiAddress"]?.string }
+        members.filter { $0.isRemoved == areRemoved }.map(\.apiAddress)
           .filter { $0.prefix(5) == url.prefix(5) && !$0.hasSuffix(":0") && !url.contains("/v1/") }
       }
       let removed = addresses(areRemoved: true)

@@ -62,13 +62,17 @@ extension LocalCluster {
   }
 
   /// Waits briefly until the health conditions of the running nodes show that they have caught up.
-  package func waitUntilCaughtUp() {
+  package func waitUntilCaughtUp() throws {
     var backoff = Backoff(milliseconds: LocalCluster.activationMilliseconds)
     repeat {
-      let names = file.nodes.filter { running.contains($0.index) }.flatMap { node in
+      var names: [String] = []
+      for node in file.nodes where running.contains(node.index) {
         // Do not wait for an unresponsive node.
-        (try? credentials.client(polling: node.api).get("/ready"))?["troubles"]?.array ?? []
-      }.map { $0["name"]?.string }
+        guard let response = try? credentials.client(polling: node.api).read("/ready"),
+          let conditions = try ConditionView.all(in: response)
+        else { continue }
+        names += conditions.map(\.name)
+      }
       guard names.contains("catching-up") || names.contains("memories-behind") else { return }
     } while backoff.wait()
   }

@@ -1,27 +1,45 @@
-internal import Platform
 package import Configuration
-package import JSONText
+internal import Platform
 
 /// The names of a cluster's nodes, by which commands show and accept them.
 package struct NodeNames: Sendable {
+  /// A node's id, with the name that is reported for it.
+  package struct Entry: ResponseDecodable, Sendable {
+    let id: String
+    let name: String?
+
+    package init(id: String, name: String?) {
+      self.id = id
+      self.name = name
+    }
+
+    package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+      id = try decoder.field("node")
+      name = try decoder.field(ifPresent: "name")
+    }
+  }
+
   private var names: [String: String] = [:]
 
-  /// Reads the names from a response to `GET /v1/members`. Missing names come from the local
-  /// cluster's configuration: older nodes report no names, and no node knows the name of a peer
-  /// that it has never reached.
-  package init(members: [JSONValue] = [], local: [ClusterFile.Node] = []) {
+  /// Missing names come from the local cluster's configuration: older nodes report no names, and no
+  /// node knows the name of a peer that it has never reached.
+  package init(_ entries: [Entry] = [], local: [ClusterFile.Node] = []) {
     for node in local { names[node.id] = node.name }
-    for member in members {
-      guard let id = member["node"]?.string else { continue }
-      let shortID = String(id.prefix(8))
-      let reportedName = member["name"]?.string
-      names[id] = (reportedName == shortID ? nil : reportedName) ?? names[id] ?? shortID
+    for entry in entries {
+      let shortID = String(entry.id.prefix(8))
+      let reportedName = entry.name == shortID ? nil : entry.name
+      names[entry.id] = reportedName ?? names[entry.id] ?? shortID
     }
+  }
+
+  /// Takes the names from a member list.
+  package init(members: [MemberView], local: [ClusterFile.Node] = []) {
+    self.init(members.map { Entry(id: $0.id, name: $0.name) }, local: local)
   }
 
   /// Fetches the names from a node.
   package init(querying client: APIClient, local: [ClusterFile.Node] = []) throws {
-    self.init(members: try client.get("/v1/members")["members"]?.array ?? [], local: local)
+    self.init(try client.read("/v1/members").field("members"), local: local)
   }
 
   /// The name of a node, or else the start of its id.

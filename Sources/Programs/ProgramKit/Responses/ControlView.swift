@@ -1,7 +1,35 @@
 package import JSONText
 
 /// A node's view of the control plane (`GET /v1/control`).
-package struct ControlView: Sendable {
+package struct ControlView: ResponseDecodable, Sendable {
+  /// A member of the Raft group.
+  package struct RaftMember: ResponseDecodable, Sendable {
+    package let id: String
+    package let votes: Bool
+
+    package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+      id = try decoder.field("node")
+      votes = try decoder.field("votes")
+    }
+  }
+
+  /// A node as the failure detector sees it.
+  package struct Liveness: ResponseDecodable, Sendable {
+    package let id: String
+    /// `alive`, `suspect` and so on.
+    package let state: String
+    /// The highest protocol version that it supports: 0 if unknown, `nil` if not reported.
+    package let protocolVersion: Int64?
+
+    package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+      id = try decoder.field("node")
+      state = try decoder.field("state")
+      protocolVersion = try decoder.field(ifPresent: "rules")
+    }
+  }
+
+  /// The response, for output.
+  package let json: JSONValue
   /// `leader`, `follower` and so on.
   package let role: String
   package let term: Int64
@@ -14,32 +42,26 @@ package struct ControlView: Sendable {
   /// `led`, `partitioned` or `settling`.
   package let coordination: String
   /// The Raft members, and whether each is a voter.
-  package let voters: [(id: String, votes: Bool)]
+  package let voters: [RaftMember]
   /// The membership state of each node.
-  package let states: [(id: String, state: String)]
+  package let states: [Liveness]
+  /// `nil` if the node is too old to report a protocol version.
+  package let protocolVersion: ProtocolVersionView?
 
-  /// Parses a response; `nil` if it is invalid.
-  package init?(_ json: JSONValue) {
-    // A node of another version may use a different format, which yields no view.
-    guard let role = json["role"]?.string, let term = json["term"]?.integer,
-      let commit = json["commit"]?.integer, let applied = json["applied"]?.integer,
-      let coordination = json["coordination"]?.string
-    else { return nil }
-    self.role = role
-    self.term = term
-    leader = json["leader"]?.string
-    self.commit = commit
-    self.applied = applied
-    self.coordination = coordination
-    voters = (json["members"]?.array ?? []).compactMap { member in
-      guard let id = member["node"]?.string, let votes = member["votes"]?.bool else { return nil }
-      return (id, votes)
-    }
-    states = (json["view"]?.array ?? []).compactMap { member in
-      guard let id = member["node"]?.string, let state = member["state"]?.string else {
-        return nil
-      }
-      return (id, state)
+  package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    json = decoder.json
+    role = try decoder.field("role")
+    term = try decoder.field("term")
+    leader = try decoder.field("leader")
+    commit = try decoder.field("commit")
+    applied = try decoder.field("applied")
+    coordination = try decoder.field("coordination")
+    voters = try decoder.field("members")
+    states = try decoder.field("view")
+    if let rules: ResponseDecoder = try decoder.field(ifPresent: "rules") {
+      protocolVersion = try ProtocolVersionView(rules: rules, members: states)
+    } else {
+      protocolVersion = nil
     }
   }
 
@@ -96,9 +118,17 @@ package struct ControlView: Sendable {
     }
   }
 
-  /// Queries a node; `nil` on an error or timeout, in which case a waiting caller retries.
+  /// Queries a node; `nil` if the request fails.
+  package static func poll(_ node: APIClient) throws(MalformedResponse) -> ControlView? {
+    // The node may be down or starting.
+    guard let response = try? node.read("/v1/control") else { return nil }
+    return try ControlView(from: response)
+  }
+
+  /// Like `poll`, but also `nil` for a malformed response.
   package init?(querying node: APIClient) {
-    guard let response = try? node.get("/v1/control") else { return nil }
-    self.init(response)
+    // Drills and benchmarks fail by their own deadline.
+    guard let view = try? Self.poll(node) else { return nil }
+    self = view
   }
 }

@@ -1,5 +1,4 @@
 internal import Configuration
-package import JSONText
 internal import Records
 
 /// A node's view of the active protocol version, and of the members that block a higher one.
@@ -11,19 +10,14 @@ package struct ProtocolVersionView: Hashable, Sendable {
   /// The versions of members with older binaries, by id; 0 if a member's version is unknown.
   package let outdatedMembers: [String: UInt16]
 
-  /// Parses the response to `GET /v1/control`; `nil` if the node reports no protocol version.
-  package init?(_ control: JSONValue) {
-    guard let active = control["rules"]?["inForce"]?.integer.flatMap({ UInt16(exactly: $0) }),
-      let supported = control["rules"]?["known"]?.integer.flatMap({ UInt16(exactly: $0) })
-    else { return nil }
-    self.active = active
-    self.supported = supported
+  /// Decodes the field `rules` of `GET /v1/control`.
+  init(rules: ResponseDecoder, members: [ControlView.Liveness]) throws(MalformedResponse) {
+    active = UInt16(clamping: try rules.field("inForce", as: Int64.self))
+    supported = UInt16(clamping: try rules.field("known", as: Int64.self))
     var outdatedMembers: [String: UInt16] = [:]
-    for member in control["view"]?.array ?? [] where member["state"]?.string != "removed" {
-      guard let node = member["node"]?.string, let version = member["rules"]?.integer,
-        version < Int64(supported)
-      else { continue }
-      outdatedMembers[node] = UInt16(clamping: version)
+    for member in members where member.state != "removed" {
+      guard let version = member.protocolVersion, version < Int64(supported) else { continue }
+      outdatedMembers[member.id] = UInt16(clamping: version)
     }
     self.outdatedMembers = outdatedMembers
   }
@@ -56,16 +50,12 @@ extension LocalCluster {
   package func waitForProtocolVersion() {
     var backoff = Backoff(milliseconds: LocalCluster.activationMilliseconds)
     repeat {
-      let views = file.nodes.filter { running.contains($0.index) }.map { node in
+      let views = file.nodes.filter { running.contains($0.index) }.compactMap { node in
         // Do not wait for an unresponsive node: other checks report it.
-        (try? credentials.client(polling: node.api).get("/v1/control")).flatMap {
-          ProtocolVersionView($0)
-        }
+        ControlView(querying: credentials.client(polling: node.api))?.protocolVersion
       }
-      let isPending = views.contains { $0.map { !$0.isCurrent } ?? false }
-      let isBlocked = views.contains {
-        $0.map { $0.outdatedMembers.contains { $0.value > 0 } } ?? false
-      }
+      let isPending = views.contains { !$0.isCurrent }
+      let isBlocked = views.contains { $0.outdatedMembers.values.contains { $0 > 0 } }
       guard isPending, !isBlocked else { return }
     } while backoff.wait()
   }

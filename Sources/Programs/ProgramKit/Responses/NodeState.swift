@@ -1,7 +1,7 @@
 package import JSONText
 
 /// A node's summary of its lanes and rows (`GET /v1/status`).
-package struct NodeState: Equatable, Sendable {
+package struct NodeState: ResponseDecodable, Equatable, Sendable {
   /// The number of applied bundles per lane.
   package let frontier: [JSONMember]
   /// The number of durable bundles per lane.
@@ -13,22 +13,28 @@ package struct NodeState: Equatable, Sendable {
   /// The digest of all rows.
   package let rowsDigest: String
 
-  /// Parses a status response; `nil` if it is invalid.
-  package init?(_ status: JSONValue) {
-    guard let frontier = status["frontier"]?.object, let operations = status["operations"]?.integer,
-      let lanesRoot = status["lanesRoot"]?.string, let rowsDigest = status["rowsDigest"]?.string
-    else { return nil }
-    self.frontier = frontier
-    syncedFrontier = status["syncedFrontier"]?.object ?? []
-    self.operations = operations
-    self.lanesRoot = lanesRoot
-    self.rowsDigest = rowsDigest
+  package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    frontier = try Self.frontier(from: decoder.field("frontier"))
+    syncedFrontier = try Self.frontier(from: decoder.field("syncedFrontier"))
+    operations = try decoder.field("operations")
+    lanesRoot = try decoder.field("lanesRoot")
+    rowsDigest = try decoder.field("rowsDigest")
   }
 
-  /// Queries a node; `nil` if it does not respond in time, such as when it is down or starting.
+  /// Queries a node; `nil` if it does not respond in time, such as when it is down or starting, or
+  /// if the response is malformed.
   package init?(querying node: APIClient) {
-    guard let response = try? node.get("/v1/status") else { return nil }
-    self.init(response)
+    // Callers poll, and fail by their own deadline.
+    guard let state = try? NodeState(from: node.read("/v1/status")) else { return nil }
+    self = state
+  }
+
+  private static func frontier(from decoder: ResponseDecoder) throws(MalformedResponse)
+    -> [JSONMember]
+  {
+    let lanes = try decoder.require(decoder.json.object, "an object")
+    let areCounts = lanes.allSatisfy { $0.value.integer != nil }
+    return try decoder.require(areCounts ? lanes : nil, "an object of integers")
   }
 
   /// Bundles over all lanes.
@@ -71,12 +77,8 @@ package struct NodeInspection {
 
   /// Reads one node's state.
   package func state(_ index: Int) throws -> NodeState {
-    guard let state = NodeState(try get("/v1/status", at: index)) else {
-      throw WorkFailure(
-        "the status request to node \(index + 1)",
-        lacks: "frontier, operations, lanesRoot or rowsDigest")
-    }
-    return state
+    let request = "the status request to node \(index + 1)"
+    return try NodeState(from: ResponseDecoder(get("/v1/status", at: index), to: request))
   }
 
   /// Polls the states of all nodes until they are equal or the timeout expires.

@@ -1,0 +1,24 @@
+/// The cluster settings that decide about membership and access (`GET /v1/settings`).
+package struct SettingsView: ResponseDecodable, Sendable {
+  package let votersMax: Int64
+  /// Whether the responding node closes registration, whatever the setting is.
+  package let nodeClosesRegistration: Bool
+  /// Whether the responding node closes reads, whatever the setting is.
+  package let nodeClosesReads: Bool
+  /// Whether both registration and reads need a token at the responding node.
+  package let isClosed: Bool
+
+  package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    let settings: ResponseDecoder = try decoder.field("settings")
+    votersMax = try settings.field("votersMax")
+    let closedAtNode: [String] = try decoder.field(ifPresent: "closedAtNode") ?? []
+    nodeClosesRegistration = closedAtNode.contains("registration")
+    nodeClosesReads = closedAtNode.contains("reads")
+    // An omitted setting counts as closed, so that it never leads to an open access policy.
+    let registration: String? = try settings.field(ifPresent: "registration")
+    let reads: String? = try settings.field(ifPresent: "reads")
+    let isRegistrationOpen = registration == "open" && !nodeClosesRegistration
+    let areReadsOpen = reads == "open" && !nodeClosesReads
+    isClosed = !isRegistrationOpen && !areReadsOpen
+  }
+}

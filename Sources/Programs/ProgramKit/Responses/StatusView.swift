@@ -1,0 +1,88 @@
+package import JSONText
+
+/// A node's response to `GET /v1/status`.
+package struct StatusView: ResponseDecodable, Sendable {
+  /// The node's link to another member.
+  package struct Peer: ResponseDecodable, Sendable {
+    package let id: String
+    package let address: String
+    package let isConnected: Bool
+    /// The number of bundles that the peer was last known to lack.
+    package let behindBundles: Int64
+
+    package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+      id = try decoder.field("node")
+      address = try decoder.field("address")
+      isConnected = try decoder.field("connected")
+      behindBundles = try decoder.field("behindBundles")
+    }
+  }
+
+  /// The response, for output.
+  package let json: JSONValue
+  /// The node's id in hexadecimal.
+  package let id: String
+  /// `nil` before release 0.8.
+  package let name: String?
+  /// The cluster's id in hexadecimal.
+  package let cluster: String
+  package let version: String
+  /// The cluster time, as in RFC 3339.
+  package let now: String
+  /// The offset of its host's clock from cluster time; positive if ahead.
+  package let clockOffsetMilliseconds: Int64
+  package let state: NodeState
+  package let peers: [Peer]
+  /// The health conditions; `nil` if the node is too old to name them.
+  package let conditions: [ConditionView]?
+  /// The reasons why the node is not ready, and then its warnings.
+  package let conditionTexts: [String]
+  /// The protection of each swarm; empty before release 0.9.
+  package let protection: [ProtectionView]
+
+  package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    json = decoder.json
+    id = try decoder.field("node")
+    name = try decoder.field(ifPresent: "name")
+    cluster = try decoder.field("cluster")
+    version = try decoder.field("version")
+    now = try decoder.field("now")
+    clockOffsetMilliseconds = try decoder.field("clockOffsetMilliseconds")
+    state = try NodeState(from: decoder)
+    peers = try decoder.field("peers")
+    conditions = try ConditionView.all(in: decoder)
+    conditionTexts =
+      try decoder.field("notReady", as: [String].self)
+      + decoder.field("warnings", as: [String].self)
+    protection = try ProtectionView.all(in: decoder)
+  }
+
+  /// Decodes the response from an address that another server may have taken over; `nil` if it
+  /// names no node.
+  package init?(ifFromNode response: ResponseDecoder) throws(MalformedResponse) {
+    guard response.json["node"]?.string != nil else { return nil }
+    try self.init(from: response)
+  }
+}
+
+/// A health condition of a node.
+package struct ConditionView: ResponseDecodable, Sendable {
+  package let name: String
+  package let reason: String
+  package let remedy: String
+
+  package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
+    name = try decoder.field("name")
+    reason = try decoder.field("reason")
+    remedy = try decoder.field("remedy")
+  }
+
+  /// Returns the conditions in a status or readiness response; `nil` if it lists none, as those of
+  /// old nodes and of the liveness check do.
+  package static func all(in response: ResponseDecoder) throws(MalformedResponse) -> [Self]? {
+    try response.field(ifPresent: "troubles")
+  }
+
+  /// The name, reason and remedy in one line.
+  package var text: String { "\(name): \(reason); \(remedy)" }
+}
