@@ -50,9 +50,10 @@ enum ContextCommands {
       }
     }
     context.nodes = try arguments.values("api").flatMap(ClusterTarget.list).map(APIClient.address)
-    (context.directory, context.authorityFile, context.tokenFile, context.keyFile) = try (
-      path("dir"), path("ca-file"), path("token-file"), path("key-file")
-    )
+    context.directory = try path("dir")
+    context.authorityFile = try path("ca-file")
+    context.tokenFile = try path("token-file")
+    context.keyFile = try path("key-file")
     context.swarm = arguments.value("swarm")
     if let directory = context.directory, !Files.exists("\(directory)/\(NodeSettings.fileName)") {
       _ = try LocalCluster(opening: directory, launcher: .thisProgram())

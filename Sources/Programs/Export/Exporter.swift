@@ -81,11 +81,15 @@ struct Exporter {
     }
     if let resumed { try announce(resumed, of: sink, from: checkpoint) }
     var cursor = start ?? resumed?.cursor ?? checkpoint?.cursor ?? "0"
-    let (startedAt, baseline) = (SystemClock.nanoseconds, status.value.rows)
+    let startedAt = SystemClock.nanoseconds
+    let baseline = status.value.rows
     let target = try source.choose(for: cursor)
     if resumed == nil { try migrate(&sink, from: checkpoint) }
     var deadlines = (members: startedAt, progress: startedAt + 2_000_000_000)
-    status.update { ($0.head, $0.cursor) = (target, cursor) }
+    status.update {
+      $0.head = target
+      $0.cursor = cursor
+    }
     var hasSettled = false
     while true {
       let page = try source.page(after: cursor, waitSeconds: isOnce ? 0 : 2)
@@ -97,13 +101,18 @@ struct Exporter {
             next: Checkpoint(cursor: page.next.description, selection: source.selection),
             restoredHeight: resumed?.restoredHeight))
       }
-      (cursor, start, failures, acceptsRestore) = (page.next.description, nil, 0, false)
+      cursor = page.next.description
+      start = nil
+      failures = 0
+      acceptsRestore = false
       hasSeenOtherChain = false
       status.update {
         $0.rows += UInt64(page.changes.count)
-        ($0.head, $0.cursor) = (max($0.head, page.head), cursor)
+        $0.head = max($0.head, page.head)
+        $0.cursor = cursor
       }
-      let (now, isDone) = (SystemClock.nanoseconds, isOnce && page.next.height > target)
+      let now = SystemClock.nanoseconds
+      let isDone = isOnce && page.next.height > target
       if now >= deadlines.members {
         let members: [ResponseDecoder] = try source.node.read("/v1/members").field("members")
         try sink.write(members: members.map(\.json))

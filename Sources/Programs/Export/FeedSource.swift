@@ -112,7 +112,9 @@ struct FeedSource {
     // A restore dates all rows and removals to height 0.
     let removedBelow = base["retentionHeight"]?.integer ?? 0
     let hasRemoved = removedBelow > 0 && removedBelow <= max(old.height, old.waivedHeight)
-    (next.height, next.position, next.waivedHeight) = (0, nil, hasRemoved ? 1 : 0)
+    next.height = 0
+    next.position = nil
+    next.waivedHeight = hasRemoved ? 1 : 0
     guard let height = base["height"]?.integer else {
       throw WorkFailure("the restored chain", lacks: "height")
     }
@@ -134,7 +136,9 @@ struct FeedSource {
       page = try Self.read(node, after: cursor, query)
     }
     if !page.isLast {
-      let (clients, index, next) = (prefetchClients, currentNode.index, page.next.description)
+      let clients = prefetchClients
+      let index = currentNode.index
+      let next = page.next.description
       let read = Computation {
         try clients.nodes.withLock { try Self.read($0[index], after: next, query) }
       }

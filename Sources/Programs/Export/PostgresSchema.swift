@@ -59,7 +59,8 @@ enum PostgresSchema {
 
   /// The statements that apply notices of one kind; `$1` is the array of their IDs.
   static func erasure(of kind: ErasureKind) -> [String] {
-    let (ids, erased) = ("ANY ($1::uuid[])", "'\(Redaction.placeholder)'")
+    let ids = "ANY ($1::uuid[])"
+    let erased = "'\(Redaction.placeholder)'"
     guard kind == .agent else {
       return ["DELETE FROM questions WHERE id = \(ids)"]
         + FeedTable.all.filter { $0.columns[0].name == "question" }.map {

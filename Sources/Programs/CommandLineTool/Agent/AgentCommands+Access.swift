@@ -48,9 +48,8 @@ extension AgentCommands {
     positionalMax: 1,
     examples: [.init("agent revoke \(exampleAgent) --signing-key admin.key", "it cannot be undone")]
   ) { arguments, console in
-    let (text, client) = try (
-      checkedAgent(arguments.argument(0, "ID")), APIOptions.authorized(arguments)
-    )
+    let text = try checkedAgent(arguments.argument(0, "ID"))
+    let client = try APIOptions.authorized(arguments)
     let agent = try client.agentID(text)
     console.write(
       arguments, try client.post("/v1/agents/\(agent)/revoke", [:]), "agent \(agent) is revoked\n")

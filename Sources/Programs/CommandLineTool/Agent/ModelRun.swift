@@ -237,11 +237,9 @@ struct ModelRun {
         member.name, summary, isPanel ? "ask" : "answer"
       )
       .keeping(tokenIn: stem + ".token").registration
-      (clientSettings, registration) = (
-        try AgentRun.clientSettings(
-          arguments, token: identity.token, tokenFile: stem + ".token", console),
-        identity
-      )
+      clientSettings = try AgentRun.clientSettings(
+        arguments, token: identity.token, tokenFile: stem + ".token", console)
+      registration = identity
     }
     var settings = ModelAgent.Settings(
       name: member.name, nodes: clientSettings, model: member.model, breaker: breaker)

@@ -58,9 +58,8 @@ enum BackupCreateCommand {
   private static func backUp(_ swarm: String?, at directory: String, _ arguments: ArgumentList)
     throws -> BackupView
   {
-    let (target, recipients) = (
-      try arguments.value("to").map(Files.absolute), arguments.values("recipient")
-    )
+    let target = try arguments.value("to").map(Files.absolute)
+    let recipients = arguments.values("recipient")
     if AdminRequests.isRunning(directory), !isSignedOrphan(swarm, at: directory) {
       let line = AdminRequests.backup(
         to: target, isFull: arguments.has("full"), recipients: recipients)
@@ -69,7 +68,8 @@ enum BackupCreateCommand {
       return try BackupView(from: response)
     }
     var request = BackupOptions()
-    (request.directory, request.isFull) = (target, arguments.has("full"))
+    request.directory = target
+    request.isFull = arguments.has("full")
     request.recipients = try recipients.map {
       try ArchiveRecipient(text: $0, source: "--recipient")
     }

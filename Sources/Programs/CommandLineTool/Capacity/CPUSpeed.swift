@@ -17,7 +17,8 @@ struct CPUSpeed: Sendable {
   let slowdown: Double
 
   init() {
-    let (start, cpuStart) = (SystemClock.nanoseconds, CPUSpeed.now)
+    let start = SystemClock.nanoseconds
+    let cpuStart = CPUSpeed.now
     let key = SigningKey(seed: Entropy.digest())
     let digest = Entropy.digest()
     let signature = key.sign(digest, as: .bundle)

@@ -46,7 +46,8 @@ struct PeerLatency: Sendable {
     var entry = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
     guard poll(&entry, 1, timeoutMilliseconds) == 1 else { return nil }
     let time = SystemClock.nanoseconds - start
-    var (errorCode, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
+    var errorCode = Int32(0)
+    var size = socklen_t(MemoryLayout<Int32>.size)
     guard getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &errorCode, &size) == 0, errorCode == 0
     else {
       return nil

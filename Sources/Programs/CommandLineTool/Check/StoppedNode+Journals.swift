@@ -12,7 +12,9 @@ internal import VoteStorage
 extension StoppedNode {
   /// Checks the root of a swarm without changing it.
   static func journalParts(in data: String) throws -> [Part] {
-    let (lanes, control, votes) = ("\(data)/main", "\(data)/control", "\(data)/finality/votes")
+    let lanes = "\(data)/main"
+    let control = "\(data)/control"
+    let votes = "\(data)/finality/votes"
     let hadRaft = JournalMark.read(of: control) != nil
     let raft = Files.isDirectory(control) ? try ControlStorage.inspect(control) : nil
     let journal = try VoteJournal.inspect(votes)
@@ -85,7 +87,8 @@ extension StoppedNode {
   /// progress.
   private static func lossParts(in data: String) -> [Part] {
     guard let mark = LedgerMark(root: data) else { return [] }
-    let (ledger, memories) = ("\(data)/finality/ledger", "\(data)/main/\(MemoryFile.directoryName)")
+    let ledger = "\(data)/finality/ledger"
+    let memories = "\(data)/main/\(MemoryFile.directoryName)"
     let missing = "the directory is missing"
     var parts: [Part] = []
     if let loss = Files.isDirectory(ledger) ? mark.loss : missing {

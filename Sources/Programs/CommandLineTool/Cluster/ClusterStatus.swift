@@ -63,7 +63,8 @@ struct ReportSource {
     }
     let target = try ControlTarget(arguments)
     directory = given.context?.nodes.isEmpty == false ? nil : target.directory
-    (credentials, endpoints) = (target.credentials, target.endpoints.map(APIClient.address))
+    credentials = target.credentials
+    endpoints = target.endpoints.map(APIClient.address)
   }
 
   func query(after previous: ClusterReport? = nil) throws -> ClusterReport {

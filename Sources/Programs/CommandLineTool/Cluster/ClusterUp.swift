@@ -111,7 +111,8 @@ struct ClusterUp {
   ) throws -> Bool {
     var backoff = Backoff(milliseconds: cluster.readyMilliseconds)
     var pendingNodes = started
-    var (removed, failures): ([Int], [NotReadyError]) = ([], startFailures)
+    var removed: [Int] = []
+    var failures = startFailures
     while true {
       pendingNodes = try pendingNodes.filter { index in
         do {

@@ -23,7 +23,8 @@ struct ControlTarget {
   init(_ arguments: ArgumentList, swarm: String? = nil) throws {
     let swarm = swarm ?? arguments.swarm
     cluster = try ClusterTarget(arguments)
-    (localNodes, credentials) = try (cluster.localNodes, cluster.credentials(swarm: swarm))
+    localNodes = try cluster.localNodes
+    credentials = try cluster.credentials(swarm: swarm)
     endpoints = try cluster.nodes().map { APIClient.address($0, swarm: swarm) }
   }
 

@@ -71,10 +71,12 @@ struct OfflineExplanation {
     let parts = try rows(Ledger.decisionPartSchema, [name]).map { try Ledger.decisionPart($0) }
     if let first = parts.first {
       let decision = try StoredDecision(first)
-      (summary, isStored) = (decision.summary, true)
+      summary = decision.summary
+      isStored = true
       weights = try decision.firstWeights + parts.dropFirst().flatMap(StoredDecision.weights)
     } else if let explanation = try LiveTables.explain(question, owner: owner, by: rows) {
-      (summary, weights) = (explanation.summary(groupsMax: .max), explanation.weights())
+      summary = explanation.summary(groupsMax: .max)
+      weights = explanation.weights()
       if lifecycle.isOver, terms != nil || lifecycle.phase == .consensus {
         summary.winner = storedOutcome?.answer ?? (terms == nil ? lifecycle.winner : nil)
       }

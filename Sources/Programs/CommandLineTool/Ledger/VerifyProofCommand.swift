@@ -95,7 +95,8 @@ enum VerifyProofCommand {
     }
 
     private mutating func add(_ receipt: VerdictReceipt) {
-      let (verdict, draft) = (receipt.verdict, receipt.draft)
+      let verdict = receipt.verdict
+      let draft = receipt.draft
       let message = receipt.prompt?["messages"]?.array?.last { $0["role"] == "user" }
       let facts: [(String, String?)] = [
         ("verdict", QuestionID(verdict.subject)?.description),

@@ -64,9 +64,8 @@ extension Invitation {
       apiPort: UInt16(fields.optionalInteger("apiPort", in: 1...65_535) ?? 8_001))
     try Self.check(name: name, source: path)
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .closed
-    (isEncrypted, isEdge) = try (
-      fields.optionalFlag("encrypted") ?? false, fields.optionalFlag("edge") ?? false
-    )
+    isEncrypted = try fields.optionalFlag("encrypted") ?? false
+    isEdge = try fields.optionalFlag("edge") ?? false
     var contents = try fields.object("files")
     files = try Self.fileNames.compactMap { name in
       try contents.optionalText(name).map { (name, Array($0.utf8)) }

@@ -69,7 +69,8 @@ struct InviteCommands {
       .init("member replace node-1 node-5.example", "then run node join on node-5.example")
     ]
   ) { arguments, console in
-    let (old, host) = try (arguments.argument(0, "OLD"), arguments.argument(1, "HOST"))
+    let old = try arguments.argument(0, "OLD")
+    let host = try arguments.argument(1, "HOST")
     let session = try OperatorSession(arguments, console)
     return try Self(host: host, session, replacing: session.member(old)).run()
   }
@@ -81,7 +82,8 @@ struct InviteCommands {
   private let file: String
 
   private init(host: String, _ session: OperatorSession, replacing old: MemberView?) throws {
-    (self.session, self.old) = (session, old)
+    self.session = session
+    self.old = old
     guard let given = AdvertisedAddress(host, defaultPort: 1) else {
       throw UsageError("HOST is '\(host)': expected a name or an address, optionally with a port")
     }
@@ -201,9 +203,10 @@ struct InviteCommands {
     var terms = ChangeTerms(
       old == nil ? .add : .replace, id: invitation.id,
       expiresMilliseconds: invitation.token.expiresMilliseconds)
-    (terms.name, terms.address, terms.leaver, terms.role) = (
-      name, address.description, leaver, role
-    )
+    terms.name = name
+    terms.address = address.description
+    terms.leaver = leaver
+    terms.role = role
     terms.isBehindNAT = arguments.has("behind-nat")
     terms.seats =
       old != nil ? plan.seats.map(\.seat) : role == nil ? [.init(on: plan.genesis.chain)] : []

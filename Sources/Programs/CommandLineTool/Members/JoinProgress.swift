@@ -44,9 +44,8 @@ enum JoinProgress {
   static func follow(
     in directory: String, _ process: ProcessIdentity?, milliseconds: Int, _ console: Console
   ) throws -> AdminStatusView.OwnChange {
-    var (backoff, progress) = (
-      Backoff(milliseconds: milliseconds, delayMin: 50, delayMax: 500), ProgressLines(console)
-    )
+    var backoff = Backoff(milliseconds: milliseconds, delayMin: 50, delayMax: 500)
+    var progress = ProgressLines(console)
     let start = SystemClock.milliseconds
     while backoff.wait() {
       let hasExited = process?.isAlive == false

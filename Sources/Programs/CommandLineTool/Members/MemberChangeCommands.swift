@@ -82,7 +82,8 @@ enum MemberChangeCommands {
       .init("member role node-2 non-validator --to node-5", "swap two nodes"),
     ]
   ) { arguments, console in
-    let (text, _) = try (arguments.argument(0, "NODE"), arguments.argument(1, "ROLE"))
+    let text = try arguments.argument(0, "NODE")
+    _ = try arguments.argument(1, "ROLE")
     let wanted = arguments.positional.dropFirst().map { $0.lowercased() }
     guard wanted.allSatisfy(roles.contains),
       Set(wanted.map { $0.hasSuffix("validator") }).count == wanted.count
@@ -169,7 +170,8 @@ enum MemberChangeCommands {
     var terms = ChangeTerms(
       kind, id: NodeID(key: Entropy.digest()),
       expiresMilliseconds: SystemClock.wallMilliseconds + 3_600_000)
-    (terms.leaver, terms.seats) = (leaver, seats)
+    terms.leaver = leaver
+    terms.seats = seats
     return terms
   }
 

@@ -74,7 +74,8 @@ enum OperatorCommands {
       .init("node trust so_pub_… --dir /var/lib/swarmoracle/node-1", "as operator init prints it")
     ]
   ) { arguments, console in
-    let (text, root) = try (arguments.argument(0, "KEY"), Files.absolute(arguments.required("dir")))
+    let text = try arguments.argument(0, "KEY")
+    let root = try Files.absolute(arguments.required("dir"))
     let key = try OperatorKey.publicKey(
       Files.exists(text) ? String(decoding: Files.readText(text), as: UTF8.self) : text,
       source: "KEY")
@@ -117,9 +118,8 @@ enum OperatorCommands {
     ],
     examples: [.init("operator rotate-token --dir plan", "replaces plan/operator.token")]
   ) { arguments, console in
-    let (target, keyFile) = try (
-      OperatorSession.target(arguments), OperatorSession.keyFile(arguments)
-    )
+    let target = try OperatorSession.target(arguments)
+    let keyFile = try OperatorSession.keyFile(arguments)
     let key = try OperatorKey(contentsOf: keyFile)
     let file = try Files.absolute(
       arguments.value("token-file") ?? arguments.context?.tokenFile

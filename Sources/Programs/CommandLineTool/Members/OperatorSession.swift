@@ -27,7 +27,8 @@ struct OperatorSession {
   let timeoutMilliseconds: Int
 
   init(_ arguments: ArgumentList, _ console: Console) throws {
-    (self.arguments, self.console) = (arguments, console)
+    self.arguments = arguments
+    self.console = console
     timeoutMilliseconds = try Self.timeout(arguments)
     target = try Self.target(arguments)
     members = try target.client().members()

@@ -61,7 +61,8 @@ struct HealthEndpoint {
   init(ofNodeIn directory: String) throws {
     let directory = try Files.absolute(directory)
     let settings = try NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
-    (url, isNodeCertificate) = (settings.localAPIURL, true)
+    url = settings.localAPIURL
+    isNodeCertificate = true
     certificate = settings.apiTLS.map { Files.resolve($0.certificate, in: directory) }
   }
 
@@ -69,9 +70,8 @@ struct HealthEndpoint {
     guard arguments.has("dir") != arguments.has("api") || arguments.context != nil else {
       throw UsageError("pass either --dir or --api")
     }
-    (url, isNodeCertificate) = (
-      APIClient.address(try arguments.value("api") ?? APIOptions.endpoints(arguments)[0]), false
-    )
+    url = APIClient.address(try arguments.value("api") ?? APIOptions.endpoints(arguments)[0])
+    isNodeCertificate = false
     certificate = try APIOptions.trustedAuthority(arguments)
   }
 

@@ -27,7 +27,8 @@ extension APIClient {
     let path =
       "/v1/consultations/\(try opened.id(of: "the consultation"))"
       + "?waitMilliseconds=\(Self.pollMilliseconds)"
-    var (consultation, backoff) = (opened, Backoff?.none)
+    var consultation = opened
+    var backoff: Backoff?
     while consultation["receipt"] == nil {
       do {
         let next = try send(
@@ -39,7 +40,8 @@ extension APIClient {
         } else if next["receipt"] == nil {
           progress(next["summary"]?.string ?? "")
         }
-        (consultation, backoff) = (next, nil)
+        consultation = next
+        backoff = nil
       } catch {
         try check()
         backoff = backoff ?? Backoff(milliseconds: 30_000)

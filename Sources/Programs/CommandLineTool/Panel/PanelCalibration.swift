@@ -48,7 +48,9 @@ struct PanelCalibration: Sendable {
   private let progress = Monitor(Progress())
 
   private init(_ arguments: ArgumentList, _ console: Console) throws {
-    (self.arguments, self.console, home) = (arguments, console, try PanelHome(arguments))
+    self.arguments = arguments
+    self.console = console
+    home = try PanelHome(arguments)
     let file = try CalibrationFile(
       arguments.argument(0, "FILE"), type: arguments.value("type") ?? "short",
       choices: arguments.values("choice"))
@@ -66,10 +68,9 @@ struct PanelCalibration: Sendable {
     _ = try Threads.map(Array(0..<arguments.integer("concurrency", in: 1...64, default: 4))) { _ in
       try work(home.client(arguments))
     }
-    let (done, record) = (
-      progress.value,
-      TrackRecordReport(json: try home.client(arguments).get("/v1/panels/\(home.name)/record"))
-    )
+    let done = progress.value
+    let record = TrackRecordReport(
+      json: try home.client(arguments).get("/v1/panels/\(home.name)/record"))
     let left = questions.count - done.learned - done.resumed
     console.write(
       arguments,

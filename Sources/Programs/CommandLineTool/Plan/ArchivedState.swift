@@ -114,9 +114,8 @@ struct ArchivedState {
       }
       announce(archives, console)
       let original = try ArchivedSwarm(archives).record
-      let (hosts, staging) = (
-        Array(nodes.prefix(original.intendedHosts)), "\(directory)/swarms/\(original.name)"
-      )
+      let hosts = Array(nodes.prefix(original.intendedHosts))
+      let staging = "\(directory)/swarms/\(original.name)"
       nodes = nodes.dropFirst(hosts.count) + hosts
       try Files.makeDirectory(staging, mode: 0o700)
       let files = try SwarmRestore.prepare(

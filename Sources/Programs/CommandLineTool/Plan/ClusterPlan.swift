@@ -38,9 +38,8 @@ struct ClusterPlan {
       var settings = NodeSettings(
         name: "node-\(index)", transport: listen, api: listen.withPort(apiPort))
       let named = AdvertisedAddress("\(hosts[index - 1].seed)") ?? AdvertisedAddress(address)
-      (settings.transportAdvertise, settings.apiAdvertise) = (
-        isByName ? AdvertisedAddress(address) : named, named.withPort(apiPort)
-      )
+      settings.transportAdvertise = isByName ? AdvertisedAddress(address) : named
+      settings.apiAdvertise = named.withPort(apiPort)
       settings.transportSeeds = hosts.map(\.seed)
       settings.apiTLS = files.isEmpty ? nil : PrivateAuthority.tlsFiles
       if isSecure || arguments.has("encrypt") {
@@ -184,7 +183,8 @@ struct ClusterPlan {
     else {
       return
     }
-    let (name, host) = (hosts[loopback].name, endpoints[loopback].host)
+    let name = hosts[loopback].name
+    let host = endpoints[loopback].host
     throw UsageError(
       "\(name == host ? name : "\(name) is \(host)"): no other host can connect to this "
         + "address; use one that other hosts can reach")

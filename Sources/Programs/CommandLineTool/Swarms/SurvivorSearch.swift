@@ -14,7 +14,8 @@ struct SurvivorSearch {
 
   /// Searches the directories of local clusters, of nodes, and of single swarms in a node's data.
   init(_ paths: [String]) throws {
-    var (copies, backoff) = ([Survivor](), Backoff(milliseconds: 10_000))
+    var copies = [Survivor]()
+    var backoff = Backoff(milliseconds: 10_000)
     // A swarm that has just been terminated is about to move to the trash.
     repeat {
       copies = try paths.flatMap { try Self.copies(in: Files.absolute($0)) }

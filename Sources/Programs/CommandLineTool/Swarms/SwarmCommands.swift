@@ -99,9 +99,8 @@ enum SwarmCommands {
       .flag("force", "remove dead hosts, losing the writes that only they have"), timeout,
     ], example: (" --add node-5 --remove node-1", "replace a host")
   ) { arguments, console, client, path in
-    let (target, query) = (
-      try ControlTarget(arguments), arguments.has("force") ? "?force=true" : ""
-    )
+    let target = try ControlTarget(arguments)
+    let query = arguments.has("force") ? "?force=true" : ""
     let added = try arguments.list("add").map { "/hosts/\(try target.node($0))" }
     let removed = try arguments.list("remove").map { "/hosts/\(try target.node($0))\(query)" }
     // An addition would wait for the dead hosts.

@@ -154,7 +154,8 @@ struct SwarmInstaller {
 
   /// Describes the protection that a plain restore leaves out.
   private func gaps(_ original: ArchivedSwarm) -> [String] {
-    let (count, peers) = (original.record.intendedHosts, original.peers.map(\.name))
+    let count = original.record.intendedHosts
+    let peers = original.peers.map(\.name)
     return (count > 1 && admin == nil ? ["\(count - 1) of \(count) hosts and validators"] : [])
       + (peers.isEmpty || isCopy
         ? []
@@ -170,7 +171,8 @@ struct SwarmInstaller {
       "command": "grow", "swarm": .string(name), "hosts": .number(old.intendedHosts),
       "prefer": .strings(old.activeHosts.map(\.key.hexadecimal)),
     ]
-    var (backoff, printed) = (Backoff(milliseconds: waitMilliseconds), Set<String>())
+    var backoff = Backoff(milliseconds: waitMilliseconds)
+    var printed = Set<String>()
     while true {
       let reply = try GrowthReply(from: send(request))
       guard let reason = reply.waitingFor.map(ScreenText.sanitized) else {

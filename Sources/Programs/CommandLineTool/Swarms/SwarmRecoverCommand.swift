@@ -97,7 +97,8 @@ struct SwarmRecoverCommand {
     guard isMain || hosts.isEmpty else {
       throw UsageError("only main takes hosts; move a swarm with swarm hosts")
     }
-    let (planned, local) = (PlanCommand.memberOptions.map(\.name), ["nodes", "base-port"])
+    let planned = PlanCommand.memberOptions.map(\.name)
+    let local = ["nodes", "base-port"]
     let unused =
       isMain
       ? ["as", "timeout"] + (hosts.isEmpty ? planned.filter { $0 != "encrypt" } : local)
@@ -161,7 +162,8 @@ struct SwarmRecoverCommand {
   private func merge(_ swarms: [Survivors], missing: [String], in scratch: String) throws
     -> (sets: [ArchiveSet], missing: [String])
   {
-    var (sets, missing): ([ArchiveSet], [String]) = ([], missing)
+    var sets: [ArchiveSet] = []
+    var missing = missing
     for swarm in swarms {
       do {
         sets.append(try merge(swarm, in: scratch))

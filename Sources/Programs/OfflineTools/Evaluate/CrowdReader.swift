@@ -165,7 +165,8 @@ struct CrowdReader {
     }
     if needsTruths || !truths.isEmpty { try checkTruths(source, answer) }
     reportLookalikes()
-    let (questionRanks, agentRanks) = (questions.ranks(), agents.ranks())
+    let questionRanks = questions.ranks()
+    let agentRanks = agents.ranks()
     let labelRanks = labels.ranks()
     var answers = [[Int: Int]](repeating: [:], count: questions.names.count)
     for entry in entries {

@@ -102,7 +102,8 @@ struct CrowdTable {
       !label.contains(where: \.isNumber),
       row.fields.count(where: { $0.contains(where: \.isLetter) }) == 1
     else { return row }
-    (peekedRow, keepsTotals) = (try table.next(), true)
+    peekedRow = try table.next()
+    keepsTotals = true
     guard peekedRow == nil else { return row }
     totalNotice = "skipped line \(row.line), '\(label)', as a total; rename it if it is a question"
     return nil

@@ -21,7 +21,8 @@ struct Quality: Sendable {
     brier =
       zip(outcomes, questions).reduce(0) { $0 + Quality.squaredError($1.0, $1.1.truth) } / count
     let order = scores.sorted { $0.certainty > $1.certainty }
-    var (credit, coveredCount) = (0.0, 0)
+    var credit = 0.0
+    var coveredCount = 0
     for (index, outcome) in order.enumerated() {
       credit += outcome.right
       // Equally certain outcomes are decided together.

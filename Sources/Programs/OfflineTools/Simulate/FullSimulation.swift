@@ -62,9 +62,8 @@ struct FullSimulation {
         (["seed \(run.scenario.seed): \(run.failures.isEmpty ? "passed" : "failed")\(audit)"]
           + run.failures + skipped).joined(separator: "\n  "))
     }
-    let (wall, virtual) = (
-      Int64(max(1, SystemClock.milliseconds - start)), runs.map(\.virtualMilliseconds).reduce(0, +)
-    )
+    let wall = Int64(max(1, SystemClock.milliseconds - start))
+    let virtual = runs.map(\.virtualMilliseconds).reduce(0, +)
     let failed = runs.filter { !$0.failures.isEmpty }
     show(
       (failed.isEmpty ? console.colored("PASS", .green) : console.colored("FAIL", .red))

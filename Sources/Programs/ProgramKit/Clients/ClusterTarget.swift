@@ -24,16 +24,22 @@ package struct ClusterTarget: Sendable {
       throw UsageError("use either --dir or --api")
     }
     if let context = arguments.context {
-      (urls, directory, isNamed) = (context.nodes, context.directory, true)
+      urls = context.nodes
+      directory = context.directory
+      isNamed = true
     } else if let named = arguments.clusterDirectory {
-      (urls, directory, isNamed) = ([], named, true)
+      urls = []
+      directory = named
+      isNamed = true
     } else if let text = arguments.value("api") ?? Environment.value("SWARMORACLE_API") {
-      (urls, directory, isNamed) = (try Self.list(text), nil, true)
+      urls = try Self.list(text)
+      directory = nil
+      isNamed = true
     } else {
-      (urls, directory, isNamed) = (
-        [], [LocalCluster.defaultDirectory, Self.planDirectory].first(where: LocalCluster.exists),
-        false
-      )
+      urls = []
+      directory = [LocalCluster.defaultDirectory, Self.planDirectory].first(
+        where: LocalCluster.exists)
+      isNamed = false
     }
   }
 

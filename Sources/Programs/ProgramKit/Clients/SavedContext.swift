@@ -58,10 +58,11 @@ package struct SavedContext: Sendable {
     }
     var fields = try JSONFields(parsing: Files.readText(path), source: path)
     nodes = try fields.optionalText("api").map(ClusterTarget.list) ?? []
-    (directory, authorityFile) = try (fields.optionalText("dir"), fields.optionalText("caFile"))
-    (tokenFile, keyFile, swarm) = try (
-      fields.optionalText("tokenFile"), fields.optionalText("keyFile"), fields.optionalText("swarm")
-    )
+    directory = try fields.optionalText("dir")
+    authorityFile = try fields.optionalText("caFile")
+    tokenFile = try fields.optionalText("tokenFile")
+    keyFile = try fields.optionalText("keyFile")
+    swarm = try fields.optionalText("swarm")
     try fields.expectNoMore()
   }
 

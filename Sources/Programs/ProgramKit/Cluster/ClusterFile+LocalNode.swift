@@ -33,7 +33,8 @@ extension ClusterFile.Node {
     guard let number = AdminClient.serverPID(path: socket),
       let process = ProcessIdentity(current: number)
     else { return }
-    (pid, startTicks) = (process.pid, process.startTicks)
+    pid = process.pid
+    startTicks = process.startTicks
   }
 
   /// Loads the node's addresses from its `node.json`, and checks that the ports are free.

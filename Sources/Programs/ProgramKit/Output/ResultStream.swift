@@ -78,7 +78,8 @@ package final class ResultStream: Sendable {
     }
     // Devices fail an empty write like any other.
     if Glibc.write(descriptor, "", 0) < 0 { return errno }
-    var (file, fileSystem) = (stat(), statvfs())
+    var file = stat()
+    var fileSystem = statvfs()
     guard fstat(descriptor, &file) == 0, file.st_mode & S_IFMT == S_IFREG,
       fstatvfs(descriptor, &fileSystem) == 0
     else { return 0 }

@@ -57,7 +57,8 @@ package struct ProcessIdentity: Hashable, Sendable {
         children[parent, default: []].append(other)
       }
     }
-    var (processes, next) = ([self], 0)
+    var processes = [self]
+    var next = 0
     while next < processes.count {
       let pids = children.removeValue(forKey: processes[next].pid) ?? []
       processes += pids.compactMap { ProcessIdentity(current: $0) }

@@ -60,7 +60,8 @@ package enum TemporaryDirectory {
     _ name: String, in parent: String, _ body: (String) throws -> Value
   ) throws -> Value {
     try Files.makeDirectory(parent)
-    let (lock, path) = (try Directory(parent).lock(), "\(parent)/\(name)")
+    let lock = try Directory(parent).lock()
+    let path = "\(parent)/\(name)"
     if Files.exists(path) { try Files.removeTree(path) }
     try Files.makeDirectory(path, mode: 0o700)
     defer {
