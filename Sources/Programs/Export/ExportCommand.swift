@@ -116,7 +116,7 @@ package enum ExportCommand {
     if let key = arguments.value("nats-key") ?? arguments.value("nats-cert") {
       credentials.certificate = (try arguments.required("nats-cert"), key)
     }
-    if arguments.value("nats-user") ?? arguments.value("nats-password-file") != nil {
+    if arguments.value("nats-user") != nil || arguments.value("nats-password-file") != nil {
       credentials.login = try (
         arguments.required("nats-user"), SecretFile.read(arguments.required("nats-password-file"))
       )

@@ -37,7 +37,8 @@ struct ExportHeartbeat: Sendable {
             let height = status.value.cursor.flatMap { ChangeCursor($0)?.height } ?? 0
             // A report makes a block, which would keep an idle cluster writing. A sink that was
             // restored or is reloaded has gone back, though.
-            let isAhead = status.value.cursor == nil || height > own?["height"]?.integer ?? 0
+            let reportedHeight = own?["height"]?.integer ?? 0
+            let isAhead = status.value.cursor == nil || height > reportedHeight
             if own?["caughtUp"] == .bool(true), isAhead { return }
             let period = retention["seconds"]?.integer ?? 0
             let seconds = period > 0 ? min(period / 8, 60) : 60

@@ -31,9 +31,10 @@ struct Exporter {
 
   /// Whether retrying cannot help.
   static func isPermanent(_ error: any Error) -> Bool {
-    error is WorkFailure || error is OutputError || error is ConfigurationError
-      || (error as? APIRefusal).map { [400, 401, 403, 404, 409, 410, 422].contains($0.status) }
-        == true
+    if let refusal = error as? APIRefusal {
+      return [400, 401, 403, 404, 409, 410, 422].contains(refusal.status)
+    }
+    return error is WorkFailure || error is OutputError || error is ConfigurationError
   }
 
   /// Exports continuously, retrying after failures; returns only if `isOnce` is set.
@@ -49,7 +50,8 @@ struct Exporter {
         try copy()
         return try heartbeat.report()
       } catch is FencedError {
-        if !exchange(&isStandby, with: true) { console.error("\(FencedError()); standing by") }
+        if !isStandby { console.error("\(FencedError()); standing by") }
+        isStandby = true
         failures = 0
         SystemClock.pause(milliseconds: isOnce ? 200 : 3_000)
       } catch {
@@ -57,14 +59,11 @@ struct Exporter {
         status.update { $0.failures += 1 }
         // The next attempt finds out whether the new chain continues the old one.
         let isRestored =
-          (error as? APIRefusal)?.kind == "other-chain" && start == nil
-          && !exchange(&hasSeenOtherChain, with: true)
+          (error as? APIRefusal)?.kind == "other-chain" && start == nil && !hasSeenOtherChain
+        if isRestored { hasSeenOtherChain = true }
         // Retry even a permanent error once: another node may serve what this one rejected.
-        if Self.isPermanent(error) && !isRestored && failures > 1
-          || isOnce && failures == Self.attemptsMax
-        {
-          throw error
-        }
+        if Self.isPermanent(error), !isRestored, failures > 1 { throw error }
+        if isOnce, failures == Self.attemptsMax { throw error }
         if !Self.isPermanent(error) { console.error("\(error); retrying") }
         SystemClock.pause(milliseconds: min(125 << min(failures, 8), 30_000))
       }
@@ -118,11 +117,14 @@ struct Exporter {
         try sink.write(members: members.map(\.json))
         deadlines.members = now + 60_000_000_000
       }
-      if isDone || (page.isLast ? !exchange(&hasCaughtUp, with: true) : now >= deadlines.progress) {
+      let isProgressDue = page.isLast ? !hasCaughtUp : now >= deadlines.progress
+      if page.isLast, !isDone { hasCaughtUp = true }
+      if isDone || isProgressDue {
         printProgress(page, rowsBefore: baseline, nanoseconds: now - startedAt)
         deadlines.progress = now + 2_000_000_000
       }
-      if isDone || page.isLast, !exchange(&hasSettled, with: true) {
+      if isDone || page.isLast, !hasSettled {
+        hasSettled = true
         try reportLostRows(of: sink, isAfterRestore: resumed != nil)
       }
       if isDone { return }
@@ -178,7 +180,7 @@ struct Exporter {
       var backfill = FeedSource(heartbeat.endpoints, heartbeat.credentials, selection: query)
       var cursor = "oldest"
       let head = try backfill.choose(for: cursor)
-      while ChangeCursor(cursor)?.height ?? 0 <= head {
+      while (ChangeCursor(cursor)?.height ?? 0) <= head {
         let page = try backfill.page(after: cursor, waitSeconds: 0)
         try checkChain(of: checkpoint, page)
         try sink.write(

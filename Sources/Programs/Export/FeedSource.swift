@@ -73,10 +73,11 @@ struct FeedSource {
       return offer.cluster == firstCluster
     }
     func rank(_ page: Page, _ offer: NodeOffer?) -> (Int, UInt64, Int, UInt64) {
-      let repeats = page.floor >= cursor?.height ?? 0 && page.floor != cursor?.floor
+      let height = cursor?.height ?? 0
+      let repeats = page.floor >= height && page.floor != cursor?.floor
       let missingLevels = NodeOffer.allLevels.subtracting(offer?.levels ?? NodeOffer.allLevels)
       return (
-        page.head < cursor?.height ?? 0 ? 1 : 0, repeats ? page.floor : 0, missingLevels.count,
+        page.head < height ? 1 : 0, repeats ? page.floor : 0, missingLevels.count,
         .max - page.head
       )
     }

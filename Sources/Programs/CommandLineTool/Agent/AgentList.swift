@@ -59,7 +59,7 @@ enum AgentList {
           let value = find(column.path, in: entry)
           if column.path == "name",
             let mark = ["revoked", "suspended", "custodial"].first(where: {
-              entry[$0]?.bool == true
+              entry[$0] == .bool(true)
             })
           {
             return Table.Cell("\(value.map(cell) ?? "") (\(mark))")

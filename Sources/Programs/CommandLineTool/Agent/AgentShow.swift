@@ -41,7 +41,7 @@ enum AgentShow {
       ("id", question["id"]?.string), ("asked by", report.names.name(of: question["asker"])),
       ("asked at", question["createdAt"]?.string), ("deadline", question["deadline"]?.string),
       ("choices", choices.isEmpty ? nil : AgentList.cell(.array(choices))),
-      ("weights", question["limitNewcomers"]?.bool == true ? "newcomers are limited" : nil),
+      ("weights", question["limitNewcomers"] == .bool(true) ? "newcomers are limited" : nil),
       ("unit", question["unit"]?.string.map(ScreenText.sanitized)),
     ]
     return report.console.colored(text, .bold) + "\n"
@@ -54,10 +54,11 @@ enum AgentShow {
       report.agentColumns + [
         .init("ANSWER", .left) { OutcomeText.answer($0) ?? OutcomeText.text($0["content"]) },
         .init("CONFIDENCE") {
-          $0["passed"]?.bool == true ? nil : $0["confidence"].map(OutcomeText.percent)
+          $0["passed"] == .bool(true) ? nil : $0["confidence"].map(OutcomeText.percent)
         },
         .init("CORRECT", .left) {
-          $0["ungraded"]?.bool == true ? "ungraded" : $0["correct"]?.bool.map { $0 ? "yes" : "no" }
+          if $0["ungraded"] == .bool(true) { return "ungraded" }
+          return $0["correct"]?.bool.map { $0 ? "yes" : "no" }
         },
         .init("REJECTED", .left) { OutcomeText.text($0["refusedBecause"]) },
         .init("REASONING", .left) { OutcomeText.text($0["reasoning"]) },

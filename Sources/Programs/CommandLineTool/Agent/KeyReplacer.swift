@@ -23,7 +23,8 @@ struct KeyReplacer {
     guard let target = arguments.value("save") ?? tokenFile else {
       throw UsageError("--save is missing: name the file for the new key")
     }
-    guard !Files.exists(target) || tokenFile.map({ Files.areSame($0, target) }) == true else {
+    let replacesTokenFile = tokenFile.map { Files.areSame($0, target) } ?? false
+    guard !Files.exists(target) || replacesTokenFile else {
       throw ConfigurationError(
         source: target, reason: "the file already exists; choose another --save")
     }

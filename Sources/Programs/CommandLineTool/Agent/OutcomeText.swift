@@ -37,12 +37,9 @@ struct OutcomeText {
   func headline(_ outcome: JSONValue) -> String {
     let phase = outcome["phase"]?.string ?? "-"
     let winner = OutcomeText.text(outcome["winner"]).map { "leading answer: \($0)" }
-    var lines = [
-      "\(phase == "CLOSED" ? "CLOSED without consensus" : phase), "
-        + (winner
-          ?? (outcome["winner"] == nil && outcome["settled"]?.bool == false
-            ? "no verdict yet" : "too few answers for an outcome"))
-    ]
+    let isPending = outcome["winner"] == nil && outcome["settled"] == .bool(false)
+    let result = winner ?? (isPending ? "no verdict yet" : "too few answers for an outcome")
+    var lines = ["\(phase == "CLOSED" ? "CLOSED without consensus" : phase), \(result)"]
     if let isConclusive = outcome["conclusive"]?.bool {
       lines.append(
         isConclusive ? "conclusive" : "not conclusive: a faulty node could have chosen this outcome"
@@ -63,13 +60,13 @@ struct OutcomeText {
       lines.append(
         "Similar outcomes were right in \(band["right"]?.integer ?? 0) of \(count) cases.")
     }
-    if outcome["inferred"]?.bool == true {
+    if outcome["inferred"] == .bool(true) {
       lines.append("The leading group joins answers that are worded differently.")
     }
-    if outcome["capChangedWinner"]?.bool == true {
+    if outcome["capChangedWinner"] == .bool(true) {
       lines.append("Without the cap on nodes or newcomers, another answer would lead.")
     }
-    if outcome["reestimated"]?.bool == true {
+    if outcome["reestimated"] == .bool(true) {
       lines.append("The winner is final; the weights are re-estimated from current track records.")
     }
     return lines.map { $0 + "\n" }.joined()
@@ -99,9 +96,9 @@ struct OutcomeText {
 
   /// The value of an answer, or why it has none.
   static func answer(_ row: JSONValue) -> String? {
-    if row["abstained"]?.bool == true { return "(abstained)" }
-    if row["passed"]?.bool == true { return "(passed)" }
-    return text(row["value"]) ?? (row["hidden"]?.bool == true ? "(not revealed)" : nil)
+    if row["abstained"] == .bool(true) { return "(abstained)" }
+    if row["passed"] == .bool(true) { return "(passed)" }
+    return text(row["value"]) ?? (row["hidden"] == .bool(true) ? "(not revealed)" : nil)
   }
 
   /// A value on one line; `nil` if it is missing or empty.

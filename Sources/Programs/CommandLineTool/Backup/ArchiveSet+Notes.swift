@@ -48,7 +48,7 @@ extension ArchiveSet {
     keeping kept: NodeSecurity, _ state: ControlState, remedy: (NodeSecurity) -> String
   ) -> [String] {
     // Before release 0.10, only the access policy shows that a cluster was planned with --secure.
-    let wasSecure = state.accessPolicy?.isClosed == true
+    let wasSecure = state.accessPolicy?.isClosed ?? false
     var dropped = (security ?? (wasSecure ? [.tls, .encryptionAtRest] : [])).subtracting(kept)
     if state.settings.isOn(.registration), state.settings.isOn(.reads) {
       dropped.remove(.closedAccess)

@@ -80,7 +80,7 @@ enum BackupCreateCommand {
   private static func isSignedOrphan(_ swarm: String?, at directory: String) -> Bool {
     // Without access to the node's files, the node itself is asked.
     guard let swarm, let node = try? NodeConfiguration(loading: directory),
-      (try? node.hosting(named: swarm))?.genesis.swarm?.isSigned == true,
+      let genesis = try? node.hosting(named: swarm).genesis.swarm, genesis.isSigned,
       let copies = try? Survivor.all(of: node, isRunning: true).filter({
         $0.name == swarm || Files.name(of: $0.directory) == swarm
       })

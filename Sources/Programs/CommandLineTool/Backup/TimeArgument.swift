@@ -21,7 +21,8 @@ package enum TimeArgument {
   private static func parts(of text: String) -> (time: String, offset: String?)? {
     var rest = text.uppercased().drop(while: \.isWhitespace)
     func field(after separators: String) -> Substring? {
-      let start = rest.first.map(separators.contains) == true ? rest.dropFirst() : rest
+      var start = rest
+      if let first = start.first, separators.contains(first) { start.removeFirst() }
       let digits = start.prefix(2)
       guard digits.count == 2, digits.allSatisfy(\.isNumber) else { return nil }
       rest = start.dropFirst(2)

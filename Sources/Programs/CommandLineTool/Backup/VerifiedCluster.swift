@@ -50,7 +50,8 @@ struct VerifiedCluster {
   private var isRestorable: Bool { valid.count == others.count }
   private var isSound: Bool { isRestorable && ([first] + valid).allSatisfy(\.isSound) }
   var isFailure: Bool {
-    !isSound || !([first] + valid).allSatisfy(\.isComplete) || requiresAll && !missing.isEmpty
+    let lacksRequiredSwarm = requiresAll && !missing.isEmpty
+    return !isSound || !([first] + valid).allSatisfy(\.isComplete) || lacksRequiredSwarm
   }
 
   var json: JSONValue {
@@ -80,7 +81,8 @@ struct VerifiedCluster {
     lines += missing.map {
       console.colored("swarm \($0): missing, no backup of it is here\(time)", .red)
     }
-    let fault = isSound ? "incomplete" : isRestorable ? "damaged, but restorable" : "invalid"
+    let damage = isRestorable ? "damaged, but restorable" : "invalid"
+    let fault = isSound ? "incomplete" : damage
     let verdict = isFailure ? console.colored(fault, .red) : console.colored("valid", .green)
     let caveat =
       isTrusted || isFailure

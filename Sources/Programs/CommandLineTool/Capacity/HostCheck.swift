@@ -177,9 +177,10 @@ struct HostTarget {
     }
     let settings = try NodeSettings(contentsOf: file)
     let data = Files.resolve(settings.dataDirectory, in: node)
+    let ownAddress = settings.apiAdvertise.numeric ?? settings.apiListen
     let initialMembers = try Genesis(contentsOf: Files.resolve(settings.genesisFile, in: node))
       .voters
-      .filter { $0.api != settings.apiAdvertise.numeric ?? settings.apiListen }.compactMap {
+      .filter { $0.api != ownAddress }.compactMap {
         SeedAddress("\($0.api)")
       }
     self.init(

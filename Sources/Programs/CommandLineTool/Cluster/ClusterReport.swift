@@ -218,12 +218,18 @@ package struct ClusterReport: Sendable {
   }
 
   /// The node that claims leadership in the highest term.
-  var leader: Node? { nodes.filter { $0.role == "leader" }.max { $0.term ?? 0 < $1.term ?? 0 } }
+  var leader: Node? { nodes.filter { $0.role == "leader" }.max { ($0.term ?? 0) < ($1.term ?? 0) } }
 
   /// Whether a leader responded: only it knows which nodes were removed.
   var hasLeader: Bool { nodes.contains { $0.role == "leader" } }
 
   func isRemoved(_ node: Node) -> Bool { removed.contains(node.node.id) }
+
+  private func stateCell(_ entry: Node) -> Table.Cell {
+    if entry.status != nil { return .init("up", .green) }
+    if entry.isAlive { return .init("unresponsive", .yellow) }
+    return .init(entry.node.dir.isEmpty ? "unreachable" : "down", .red)
+  }
 
   private func memberCell(_ entry: Node) -> Table.Cell {
     if entry.isPartitioned, !isRemoved(entry) { return .init("PARTITIONED", .red) }
@@ -247,15 +253,9 @@ package struct ClusterReport: Sendable {
       ("ROOT", .left), ("ROWS", .left), ("PEERS", .right), ("OPERATIONS", .right),
     ])
     for entry in nodes {
-      let state: Table.Cell =
-        entry.status != nil
-        ? .init("up", .green)
-        : entry.isAlive
-          ? .init("unresponsive", .yellow)
-          : .init(entry.node.dir.isEmpty ? "unreachable" : "down", .red)
       table.append([
         .init(entry.name),
-        .init(entry.isAlive && entry.node.pid > 0 ? "\(entry.node.pid)" : "-"), state,
+        .init(entry.isAlive && entry.node.pid > 0 ? "\(entry.node.pid)" : "-"), stateCell(entry),
         .init(entry.role), .init(entry.term.map { "\($0)" } ?? "-"), memberCell(entry),
         .init(entry.node.api), .init(entry.bundles.map { "\($0)" } ?? "-"),
         .init(lag(of: entry).map { "\($0)" } ?? "-"),

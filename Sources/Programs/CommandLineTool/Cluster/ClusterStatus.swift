@@ -33,9 +33,9 @@ struct ClusterStatus {
       // The reader may have closed the pipe.
       try console.checkWritten()
       guard isWatching else {
-        return report.areRootsEqual == true
-          && report.nodes.allSatisfy { $0.status != nil || report.isRemoved($0) }
-          ? ExitStatus.success : ExitStatus.failure
+        guard let areRootsEqual = report.areRootsEqual else { return ExitStatus.failure }
+        let allRespond = report.nodes.allSatisfy { $0.status != nil || report.isRemoved($0) }
+        return areRootsEqual && allRespond ? ExitStatus.success : ExitStatus.failure
       }
       if !wantsJSON && !console.isTerminal { console.line() }
       SystemClock.pause(milliseconds: 1_000)
@@ -54,15 +54,16 @@ struct ReportSource {
   init(_ given: ArgumentList) throws {
     var arguments = given
     // These commands have always preferred a local cluster to the environment.
-    let fallback =
-      LocalCluster.exists(in: LocalCluster.defaultDirectory)
-      || Environment.value("SWARMORACLE_API") == nil
-        && !LocalCluster.exists(in: ClusterTarget.planDirectory)
-    if fallback, given.context == nil, !given.has("api"), !given.has("dir") {
+    let hasOtherTarget =
+      Environment.value("SWARMORACLE_API") != nil
+      || LocalCluster.exists(in: ClusterTarget.planDirectory)
+    let usesDefault = LocalCluster.exists(in: LocalCluster.defaultDirectory) || !hasOtherTarget
+    if usesDefault, given.context == nil, !given.has("api"), !given.has("dir") {
       try arguments.append(LocalCluster.defaultDirectory, for: ClusterTarget.directoryOption)
     }
     let target = try ControlTarget(arguments)
-    directory = given.context?.nodes.isEmpty == false ? nil : target.directory
+    let contextNodes = given.context?.nodes ?? []
+    directory = contextNodes.isEmpty ? target.directory : nil
     credentials = target.credentials
     endpoints = target.endpoints.map(APIClient.address)
   }

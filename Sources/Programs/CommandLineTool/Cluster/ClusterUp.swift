@@ -116,7 +116,7 @@ struct ClusterUp {
     while true {
       pendingNodes = try pendingNodes.filter { index in
         do {
-          return try cluster.isReady(index, withQuorum: true) == false
+          return try !cluster.isReady(index, withQuorum: true)
         } catch let error as NotReadyError {
           failures.append(error)
           return false

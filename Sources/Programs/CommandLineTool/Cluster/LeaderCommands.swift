@@ -37,9 +37,11 @@ enum LeaderCommands {
         "/v1/control/transfer", target.map { ["node": .string($0)] } ?? [:])
     }
     var backoff = Backoff(milliseconds: 5_000)
-    while report.leader.map({ $0.node.id == old.node.id || $0.node.id != target ?? $0.node.id })
-      ?? true
-    {
+    func hasTransferred(_ report: ClusterReport) -> Bool {
+      guard let leader = report.leader?.node.id, leader != old.node.id else { return false }
+      return target == nil || leader == target
+    }
+    while !hasTransferred(report) {
       guard backoff.wait() else { throw WorkFailure("\(old.name) did not transfer leadership") }
       report = try source.query(after: report)
     }

@@ -136,10 +136,12 @@ struct NodeDoctor {
     // The configuration and data checks report unreadable files.
     let copies = (try? Survivor.all(of: configuration.get(), isRunning: false)) ?? []
     return copies.filter { copy in
-      copy.state == .orphaned
-        && copy.log?.state.swarms.contains {
-          $0.genesis.base?.chain == copy.configuration.genesis.chain
-        } != true
+      guard copy.state == .orphaned else { return false }
+      let swarms = copy.log?.state.swarms ?? []
+      let wasRestored = swarms.contains {
+        $0.genesis.base?.chain == copy.configuration.genesis.chain
+      }
+      return !wasRestored
     }.map {
       CheckResult(
         "swarm", "\($0.name): orphaned",

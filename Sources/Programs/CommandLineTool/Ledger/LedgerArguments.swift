@@ -27,10 +27,9 @@ enum LedgerArguments {
   static func genesis(_ arguments: ArgumentList) throws -> Genesis {
     if let path = arguments.value("genesis") { return try Genesis(contentsOf: path) }
     guard let directory = arguments.value("dir") else {
-      if arguments.swarm == nil, let saved = arguments.context?.directory,
-        case let path = Files.resolve(Genesis.fileName, in: saved), Files.exists(path)
-      {
-        return try Genesis(contentsOf: path)
+      if arguments.swarm == nil, let saved = arguments.context?.directory {
+        let path = Files.resolve(Genesis.fileName, in: saved)
+        if Files.exists(path) { return try Genesis(contentsOf: path) }
       }
       throw UsageError("no trusted genesis: pass --genesis FILE")
     }

@@ -85,7 +85,7 @@ struct OfflineExplanation {
     for agent in weights.map(\.agent) {
       let row = try rows(LiveTables.agentSchema, [.bytes(agent.bytes)]).first
       names["\(agent)"] = row?.text("name", LiveTables.agentSchema)
-      guard terms?.requiresQuorum == true else { continue }
+      guard let terms, terms.requiresQuorum else { continue }
       let lane = row.flatMap { Digest($0.bytes("lane", LiveTables.agentSchema)) }
       owners[agent] = try lane.flatMap { try owner(LaneID(digest: $0)) }
     }

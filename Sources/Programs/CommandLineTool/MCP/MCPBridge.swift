@@ -188,7 +188,7 @@ package final class MCPBridge: Sendable {
 
   /// Whether a node is temporarily unavailable or read-only, so another one may succeed.
   private static func isUnavailable(_ response: JSONValue) -> Bool {
-    response["result"]?["isError"]?.bool == true
+    response["result"]?["isError"] == .bool(true)
       && [421, 503].contains(response["result"]?["structuredContent"]?["status"]?.integer)
   }
 

@@ -23,7 +23,7 @@ enum MCPCommand {
       ? APIOptions.endpoints(arguments)
       : urls.map { APIClient.address(String($0), swarm: arguments.swarm) }
     let token = try APIOptions.token(arguments)
-    guard token.map(AgentKey.isKey) != true else {
+    if let token, AgentKey.isKey(token) {
       throw UsageError("MCP cannot sign; use an agent that was registered with --custodial")
     }
     let bridge = MCPBridge(

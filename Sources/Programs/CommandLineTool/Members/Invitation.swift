@@ -77,7 +77,7 @@ extension Invitation {
   /// The name becomes that of a directory and of a service.
   static func check(name: String, source: String) throws {
     try Name.check(name, key: "name", source: source)
-    guard name.first?.isLetter == true || name.first?.isNumber == true else {
+    guard let first = name.first, first.isLetter || first.isNumber else {
       throw ConfigurationError(
         source: source, key: "name", value: name, reason: "expected a letter or digit first")
     }

@@ -92,22 +92,22 @@ struct InviteCommands {
     }
     let current = session.members.filter { !$0.isRemoved }
     let peers = current.compactMap { AdvertisedAddress($0.transportAddress) }
-    guard
-      given.isLoopback
-        ? peers.contains(where: \.isLoopback)
-        : !peers.allSatisfy(\.isLoopback) || given.numeric == nil
-    else {
+    if given.isLoopback, !peers.contains(where: \.isLoopback) {
       throw WorkFailure(
-        given.isLoopback
-          ? "the members cannot reach \(host); use the address at which they see that host"
-          : "the members have loopback addresses, which \(host) cannot reach; see cluster plan")
+        "the members cannot reach \(host); use the address at which they see that host")
+    }
+    // A name may resolve to a loopback address.
+    if !given.isLoopback, given.numeric != nil, peers.allSatisfy(\.isLoopback) {
+      throw WorkFailure(
+        "the members have loopback addresses, which \(host) cannot reach; see cluster plan")
     }
     func port(_ address: (MemberView) -> String, _ kind: PortReservation.Kind) throws -> UInt16 {
       if given.isLoopback { return try PortReservation().reserve(kind) }
       let ports = Set(
         current.compactMap { address($0).split(separator: ":").last.flatMap { UInt16($0) } }
       ).subtracting([0])
-      return (ports.count == 1 ? ports.first : nil) ?? (kind == .udp ? 4_001 : 8_001)
+      if ports.count == 1, let common = ports.first { return common }
+      return kind == .udp ? 4_001 : 8_001
     }
     address = given.port == 1 ? given.withPort(try port(\.transportAddress, .udp)) : given
     apiPort = UInt16(
@@ -208,8 +208,11 @@ struct InviteCommands {
     terms.leaver = leaver
     terms.role = role
     terms.isBehindNAT = arguments.has("behind-nat")
-    terms.seats =
-      old != nil ? plan.seats.map(\.seat) : role == nil ? [.init(on: plan.genesis.chain)] : []
+    if old != nil {
+      terms.seats = plan.seats.map(\.seat)
+    } else {
+      terms.seats = role == nil ? [.init(on: plan.genesis.chain)] : []
+    }
     // The file comes first, so that no registered invitation is without one.
     if file != "-" {
       try Files.replace(Files.absolute(file), with: JSONLayout.bytes(invitation.json), mode: 0o600)

@@ -48,7 +48,7 @@ enum JoinProgress {
     var progress = ProgressLines(console)
     let start = SystemClock.milliseconds
     while backoff.wait() {
-      let hasExited = process?.isAlive == false
+      let hasExited = process.map { !$0.isAlive } ?? false
       if let reason = refusal(in: directory) { throw Refusal(description: reason) }
       if hasExited {
         throw WorkFailure(

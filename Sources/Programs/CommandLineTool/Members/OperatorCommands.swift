@@ -83,7 +83,9 @@ enum OperatorCommands {
       ? try ClusterFile(in: root).nodes.map(\.dir) : [root]
     {
       let name = try NodeEncryption(directory).settings.name
-      guard try arguments.has("replace") || OperatorKey.pinned(in: directory) ?? key == key else {
+      if !arguments.has("replace"), let pinned = try OperatorKey.pinned(in: directory),
+        pinned != key
+      {
         throw WorkFailure("\(name) has pinned another key; pass --replace")
       }
       try OperatorKey.pin(key, in: directory)
@@ -139,10 +141,8 @@ enum OperatorCommands {
     _ = try anonymous.send(
       "PUT", "/v1/access-policy", ["policy": .string(Hexadecimal.text(policy.encoded))])
     try Files.move(file + ".new", to: file)
-    if case let hash = "\(Files.parent(of: file))/\(OperatorToken.hashFileName)", Files.exists(hash)
-    {
-      try Files.replacePrivate(hash, with: token.hashFile)
-    }
+    let hashFile = "\(Files.parent(of: file))/\(OperatorToken.hashFileName)"
+    if Files.exists(hashFile) { try Files.replacePrivate(hashFile, with: token.hashFile) }
     let client = APICredentials(token: token.text, authorityFile: target.credentials.authorityFile)
       .client(target.endpoints, retryPolicy: .faultTolerant)
     client.preferredIndex = anonymous.preferredIndex

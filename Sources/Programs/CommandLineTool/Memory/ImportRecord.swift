@@ -28,7 +28,7 @@ struct ImportRecord {
     guard memory["memories"]?.array == nil else {
       throw LineFault("this is a page of memories; convert it with: jq -c '.memories[]'")
     }
-    let isComplete = memory["historyContinues"]?.bool != true
+    let isComplete = memory["historyContinues"] != .bool(true)
     for version in try items("history", of: memory) + (isComplete ? [memory] : []) {
       try emit(ImportRecord(line: line, list: .memories, value: importable(version)))
     }

@@ -79,7 +79,7 @@ enum MemoryCommands {
     // Nodes before 0.8 do not know minimumScore, and report an unreachable space with 200.
     let response = try client.post(
       "/v1/memories/recall", body.withoutNulls)
-    if response["unreachable"]?.array?.isEmpty == false {
+    if let unreachable = response["unreachable"]?.array, !unreachable.isEmpty {
       console.error("no replica of the space responds, so nothing was searched")
       return ExitStatus.failure
     }

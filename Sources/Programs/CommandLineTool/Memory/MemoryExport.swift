@@ -113,9 +113,8 @@ extension APIClient {
       do {
         return try request()
       } catch let refusal as APIRefusal {
-        let isTransient =
-          [503, 504].contains(refusal.status) && refusal.kind != "no-finality"
-          || retriesRateLimit && refusal.status == 429
+        let isUnavailable = [503, 504].contains(refusal.status) && refusal.kind != "no-finality"
+        let isTransient = isUnavailable || (retriesRateLimit && refusal.status == 429)
         guard isTransient, SystemClock.milliseconds < deadline else { throw refusal }
       }
       failOver()

@@ -44,8 +44,9 @@ extension APIClient {
         backoff = nil
       } catch {
         try check()
-        backoff = backoff ?? Backoff(milliseconds: 30_000)
-        guard !APICredentials.areRejected(error), backoff?.wait() == true else { throw error }
+        var outage = backoff ?? Backoff(milliseconds: 30_000)
+        guard !APICredentials.areRejected(error), outage.wait() else { throw error }
+        backoff = outage
         failOver()
       }
     }

@@ -73,7 +73,7 @@ enum AskCommand {
     defer {
       console.write(
         arguments, consultation,
-        consultation["answer"] ?? consultation["drafts"] == nil
+        consultation["answer"] == nil && consultation["drafts"] == nil
           ? "" : Self.text(consultation, at: node))
     }
     if let truth = arguments.value("truth"), consultation["phase"] == "decided" {
@@ -91,7 +91,7 @@ enum AskCommand {
     throws -> Int32
   {
     if consultation["answer"] != nil {
-      guard consultation["conclusive"]?.bool == false, !allowsInconclusive else {
+      guard consultation["conclusive"] == .bool(false), !allowsInconclusive else {
         return ExitStatus.success
       }
       throw WorkFailure(

@@ -82,7 +82,7 @@ struct CalibrationFile {
     let choices = [listedChoices(in: row), rowType == nil ? defaultChoices : []].first {
       !$0.isEmpty
     }
-    let kind = AnswerFormat.Kind.allCases.first { $0.name == rowType ?? defaultType }
+    let kind = AnswerFormat.Kind.allCases.first { $0.name == (rowType ?? defaultType) }
     if let choices {
       try require(
         OperationLimits.choiceCount.contains(choices.count) && Set(choices).count == choices.count,

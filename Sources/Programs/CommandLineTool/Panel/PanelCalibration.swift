@@ -80,7 +80,8 @@ struct PanelCalibration: Sendable {
       ],
       "\(done.learned) questions asked, \(done.resumed) known from earlier runs\n\n"
         + record.text(console))
-    if record.json["truths"]?.integer ?? 0 < min(questions.count - left, TrackRecord.samplesMax) {
+    let truthCount = record.json["truths"]?.integer ?? 0
+    if truthCount < min(questions.count - left, TrackRecord.samplesMax) {
       console.error(
         "warning: questions that got only prose are not counted; use --type, or ask for a "
           + "final answer"
@@ -154,9 +155,10 @@ struct PanelCalibration: Sendable {
 
   /// An outage must not count as a wrong answer.
   private static func isGradable(_ view: JSONValue) -> Bool {
-    view["texts"] == "readable" && view["cause"] != "cancelled"
-      && view["members"]?.array?.contains {
-        $0["cause"]?.string.flatMap(PassCause.init(rawValue:))?.isOutage == true
-      } == false
+    guard view["texts"] == "readable", view["cause"] != "cancelled",
+      let members = view["members"]?.array
+    else { return false }
+    let causes = members.compactMap { $0["cause"]?.string.flatMap(PassCause.init(rawValue:)) }
+    return !causes.contains(where: \.isOutage)
   }
 }

@@ -122,9 +122,8 @@ enum PanelCommands {
     var table = Table([("PANEL", .left), ("STATE", .left), ("DECIDE", .left), ("MEMBERS", .left)])
     let rows = panels.map { panel in
       let localHome = localPanels.first { $0.name == panel["name"]?.string }
-      let state =
-        panel["members"] == []
-        ? "down" : localHome.map { $0.process == nil ? "stopped" : "up" } ?? "remote"
+      let processState = localHome.map { $0.process == nil ? "stopped" : "up" } ?? "remote"
+      let state = panel["members"] == [] ? "down" : processState
       let names = (panel["memberNames"]?.array ?? []).compactMap(\.string).joined(separator: ", ")
       table.append(
         [panel["name"]?.string ?? "", state, panel["decide"]?.string ?? "-", names].map {

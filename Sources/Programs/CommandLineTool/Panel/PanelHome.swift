@@ -142,12 +142,16 @@ struct PanelHome {
   {
     let nodes = try endpoints(arguments).map(APIClient.address)
     try requireRunning(nodes)
-    let usesPanelNodes = nodes.allSatisfy { state?["nodes"]?.array?.contains(.string($0)) == true }
-    let file = asOwner ? ownerFile : Files.exists(askerFile) ? askerFile : keyFile
-    let token =
-      try usesPanelNodes && arguments.value("token-file") == nil
-      ? APIOptions.validatedSecret(SecretFile.read(file), from: file)
-      : needsToken ? APIOptions.token(arguments) : APIOptions.tokenOrOperator(arguments)
+    let panelNodes = state?["nodes"]?.array ?? []
+    let usesPanelNodes = nodes.allSatisfy { panelNodes.contains(.string($0)) }
+    let token: String?
+    if usesPanelNodes, arguments.value("token-file") == nil {
+      let askerSecret = Files.exists(askerFile) ? askerFile : keyFile
+      let file = asOwner ? ownerFile : askerSecret
+      token = try APIOptions.validatedSecret(SecretFile.read(file), from: file)
+    } else {
+      token = try needsToken ? APIOptions.token(arguments) : APIOptions.tokenOrOperator(arguments)
+    }
     guard token != nil || !needsToken else { throw notFoundError }
     let authority =
       try (usesPanelNodes && !arguments.has("ca-file") ? state?["caFile"]?.string : nil)
@@ -158,10 +162,10 @@ struct PanelHome {
 
   /// Fails with the remedy if the nodes are those of the local cluster, and all are stopped.
   func requireRunning(_ nodes: [String]) throws {
-    guard LocalCluster.exists(in: root), case let localNodes = try ClusterFile(in: root).nodes,
-      nodes.allSatisfy(
-        localNodes.map { APIClient.address(APIClient.address($0.api), swarm: swarm) }.contains),
-      process == nil,
+    guard LocalCluster.exists(in: root) else { return }
+    let localNodes = try ClusterFile(in: root).nodes
+    let localURLs = localNodes.map { APIClient.address(APIClient.address($0.api), swarm: swarm) }
+    guard nodes.allSatisfy(localURLs.contains), process == nil,
       !localNodes.contains(where: {
         ProcessIdentity(pid: pid_t(clamping: $0.pid), startTicks: $0.startTicks).isAlive
       })

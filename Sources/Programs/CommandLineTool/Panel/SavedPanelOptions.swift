@@ -17,17 +17,17 @@ struct SavedPanelOptions {
   /// Completes a command line that names no model with the saved one; `nil` if it names one, or
   /// nothing is saved.
   func restore(_ given: ArgumentList) throws -> ArgumentList? {
-    guard given.positional.isEmpty, !given.has("model"), case let home = try PanelHome(given),
-      let saved = home.state?["arguments"]?.array?.compactMap(\.string)
-    else { return nil }
+    guard given.positional.isEmpty, !given.has("model") else { return nil }
+    let home = try PanelHome(given)
+    guard let saved = home.state?["arguments"]?.array?.compactMap(\.string) else { return nil }
     let all = options + [.value("swarm", "NAME", ""), SavedContext.option]
     let earlier = try ArgumentList(saved, options: all, positionalMax: 1)
     // A key is never sent to a server that it was not named for.
-    let dropsKey =
-      Self.keySources.contains(where: given.has)
-      || given.value("openai-url") ?? earlier.value("openai-url") != earlier.value("openai-url")
+    let url = given.value("openai-url")
+    let changesServer = url != nil && url != earlier.value("openai-url")
+    let dropsKey = Self.keySources.contains(where: given.has) || changesServer
     let words = all.flatMap { option in
-      let isReplaced = given.has(option.name) || dropsKey && Self.keySources.contains(option.name)
+      let isReplaced = given.has(option.name) || (dropsKey && Self.keySources.contains(option.name))
       return (isReplaced ? given : earlier).values(option.name).map {
         "--\(option.name)" + (option.placeholder == nil ? "" : "=\($0)")
       }

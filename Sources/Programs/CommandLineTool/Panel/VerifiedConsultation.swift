@@ -34,11 +34,12 @@ struct VerifiedConsultation {
     consultation = recount
     var prompt: PrivateText?
     for (index, item) in textItems.enumerated() {
+      let mismatch = "texts[\(index)] matches no digest in the record"
       guard let salt = item["salt"]?.string.flatMap({ KeyedHash(text: $0) }),
-        let content = item["text"]?.string,
-        item.object?.count == 2, case let text = PrivateText(Array(content.utf8), salt: salt),
-        recount.texts.contains(text.reference)
-      else { throw .receipt("texts[\(index)] matches no digest in the record") }
+        let content = item["text"]?.string, item.object?.count == 2
+      else { throw .receipt(mismatch) }
+      let text = PrivateText(Array(content.utf8), salt: salt)
+      guard recount.texts.contains(text.reference) else { throw .receipt(mismatch) }
       texts[text.reference] = JSONValue(parsing: content) ?? .null
       if text.reference == recount.request.prompt { prompt = text }
     }

@@ -98,7 +98,8 @@ struct ArchivedState {
 
   private static func isSigned(_ archives: ArchiveSet) -> Bool {
     // The replay reports an unreadable genesis.
-    (try? archives.genesis())?.swarm?.isSigned == true
+    guard let swarm = try? archives.genesis().swarm else { return false }
+    return swarm.isSigned
   }
 
   /// Replays the other swarms, and places them on the new members in turn.

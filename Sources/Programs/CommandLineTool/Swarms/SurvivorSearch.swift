@@ -53,9 +53,9 @@ struct SurvivorSearch {
     var matches = swarms.filter { $0.name == name }
     if isRerun {
       let chains = matches.map(\.genesis.chain)
-      matches.removeAll {
-        $0.copies.contains(where: \.isLive)
-          && $0.genesis.chainBase.map { chains.contains($0.chain) } == true
+      matches.removeAll { swarm in
+        guard let base = swarm.genesis.chainBase else { return false }
+        return swarm.copies.contains(where: \.isLive) && chains.contains(base.chain)
       }
     }
     // A generation is superseded only if the next has all its writes: a survivor may turn up late.

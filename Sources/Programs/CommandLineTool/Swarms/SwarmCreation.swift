@@ -81,10 +81,8 @@ enum SwarmCreation {
     examples: [.init("swarm token testing --save admin.token", "revoke the old token")]
   ) { arguments, console in
     let (name, target) = try (arguments.swarmName(), ControlTarget(arguments))
-    let file =
-      arguments.value("save")
-      ?? target.tokenFile(
-        of: name, isKey: target.tokenFile(of: name, isKey: true).map(Files.exists) == true)
+    let hasKeyFile = target.tokenFile(of: name, isKey: true).map(Files.exists) ?? false
+    let file = arguments.value("save") ?? target.tokenFile(of: name, isKey: hasKeyFile)
     let old = String(decoding: file.flatMap(Files.contents) ?? [], as: UTF8.self)
     let swarm = try post(
       "/v1/swarms/\(name)/admin-token", [], target.client(), file: file,

@@ -70,7 +70,8 @@ enum SwarmFileCommands {
     if let source = arguments.value("source"), source != set.name {
       throw WorkFailure("the backups are of \(set.name), not of \(source)")
     }
-    if trust == nil, case let count = archives.chainCount(of: set.name), count > 1 {
+    let count = archives.chainCount(of: set.name)
+    if trust == nil, count > 1 {
       console.error("using the newest of \(count) swarms called \(set.name); see --genesis")
     }
     let installer = try SwarmInstaller(name, protects: arguments.has("protect"), arguments, console)

@@ -42,10 +42,10 @@ struct SwarmInstaller {
     let listed = arguments.list("validators")
     validators =
       listed.isEmpty ? [node.node] : listed.compactMap { Digest(hexadecimal: $0).map(NodeID.init) }
-    guard
-      listed.isEmpty && !arguments.has("admin")
-        || admin != nil && validators.count == listed.count && validators.contains(node.node)
-    else {
+    let hasSignedOptions = !listed.isEmpty || arguments.has("admin")
+    let areValid =
+      admin != nil && validators.count == listed.count && validators.contains(node.node)
+    guard !hasSignedOptions || areValid else {
       throw UsageError(
         "--admin needs a key's ID, and --validators complete node IDs, including this node's")
     }

@@ -99,10 +99,14 @@ struct SwarmRecoverCommand {
     }
     let planned = PlanCommand.memberOptions.map(\.name)
     let local = ["nodes", "base-port"]
-    let unused =
-      isMain
-      ? ["as", "timeout"] + (hosts.isEmpty ? planned.filter { $0 != "encrypt" } : local)
-      : planned + local
+    let unused: [String]
+    if !isMain {
+      unused = planned + local
+    } else if hosts.isEmpty {
+      unused = ["as", "timeout"] + planned.filter { $0 != "encrypt" }
+    } else {
+      unused = ["as", "timeout"] + local
+    }
     if let name = unused.first(where: arguments.has) {
       throw UsageError(
         "--\(name) does not apply to "

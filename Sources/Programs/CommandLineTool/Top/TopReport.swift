@@ -144,7 +144,7 @@ package struct TopReport {
   /// A short summary of the cluster's health.
   private var verdict: (text: String, color: Console.Color) {
     let unreachable = members.filter { !$0.isAlive }
-    if latest.observer.status["ready"]?.bool == false { return ("a node is not ready", .red) }
+    if latest.observer.status["ready"] == .bool(false) { return ("a node is not ready", .red) }
     if leader == nil { return ("no Raft leader", .red) }
     if let first = unreachable.first {
       let count = unreachable.count

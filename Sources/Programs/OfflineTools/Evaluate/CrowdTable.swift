@@ -37,7 +37,7 @@ struct CrowdTable {
     let headerRow = table.header { row in
       let columns = CrowdColumns(row)
       guard let missing = CrowdTable.missing(content, in: columns) else { return true }
-      if columns.count > bestMatch?.known ?? 0 { bestMatch = (row.line, columns.count, missing) }
+      if columns.count > (bestMatch?.known ?? 0) { bestMatch = (row.line, columns.count, missing) }
       return false
     }
     guard let header = headerRow else {

@@ -16,14 +16,16 @@ struct FullRun: Sendable {
   /// Runs a scenario on the CPU of a slot, with the trace and the files that `arguments` ask for.
   init(_ scenario: FullScenario, slot: Int, _ arguments: ArgumentList?, _ console: Console) throws {
     self.scenario = scenario
+    let wantsTrace = arguments?.has("trace") ?? false
+    let wantsJSON = arguments?.wantsJSON ?? false
     result = try TemporaryDirectory.with("swarmoracle-simulation", console) { directory in
       try Files.save("\(directory)/scenario", Array(scenario.text.utf8))
       var launch = ProcessLaunch(
         program: Files.executable,
         arguments: ["simulate", scenario.name]
-          + (arguments?.has("trace") == true ? ["--trace"] : []),
+          + (wantsTrace ? ["--trace"] : []),
         input: .nothing,
-        output: arguments?.wantsJSON == true ? .descriptor(STDERR_FILENO) : .inherited,
+        output: wantsJSON ? .descriptor(STDERR_FILENO) : .inherited,
         errorOutput: .appending("\(directory)/errors"),
         relation: .shared, directory: directory)
       launch.environment = [

@@ -27,7 +27,7 @@ struct FullSimulation {
       }
       reports.append(try run(scenarios, name: subject.name))
     }
-    let isPassed = reports.allSatisfy { $0["passed"]?.bool == true }
+    let isPassed = reports.allSatisfy { $0["passed"] == .bool(true) }
     if arguments.wantsJSON {
       console.write(["passed": .bool(isPassed), "scenarios": .array(reports)] as JSONValue)
     }

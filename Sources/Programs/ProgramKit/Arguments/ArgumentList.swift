@@ -139,7 +139,7 @@ package struct ArgumentList: Sendable {
     values.removeAll { $0.name == "signing-key" }
     values += [("signing-key", path), ("token-file", path)]
     let name = try AgentKey(text: APIOptions.token(self) ?? "").genesis.name
-    guard value("swarm") ?? name == name else {
+    if let given = value("swarm"), given != name {
       throw UsageError("\(path) is for the swarm \(name)")
     }
     if !has("swarm") { values.append(("swarm", name)) }
@@ -151,7 +151,8 @@ package struct ArgumentList: Sendable {
     guard !isNamed || !has("context") else {
       throw UsageError("use either --context, --api or --dir")
     }
-    guard has("context") || !isNamed && Environment.value("SWARMORACLE_API") == nil,
+    let hasOtherTarget = isNamed || Environment.value("SWARMORACLE_API") != nil
+    guard has("context") || !hasOtherTarget,
       let name = value("context") ?? Environment.value("SWARMORACLE_CONTEXT")
         ?? SavedContext.currentName, name != SavedContext.noneName
     else { return }

@@ -132,9 +132,8 @@ package struct ClusterTarget: Sendable {
   }
 
   private func save(_ urls: [String]) {
-    guard let endpointsFile, case let urls = Array(Self.distinct(urls).prefix(Self.rememberedMax)),
-      urls != remembered
-    else { return }
+    let urls = Array(Self.distinct(urls).prefix(Self.rememberedMax))
+    guard let endpointsFile, urls != remembered else { return }
     // The file is a cache, and its directory may be read-only.
     try? Files.replace(endpointsFile, with: urls.flatMap { "\($0)\n".utf8 })
   }

@@ -53,7 +53,7 @@ extension LocalCluster {
     var backoff = Backoff(milliseconds: milliseconds)
     var pendingNodes = Array(indices)
     while true {
-      pendingNodes = try pendingNodes.filter { try isReady($0, withQuorum: withQuorum) == false }
+      pendingNodes = try pendingNodes.filter { try !isReady($0, withQuorum: withQuorum) }
       guard let first = pendingNodes.first else { return }
       guard backoff.wait() else {
         throw try notReady(first, "was not ready after \(milliseconds / 1_000) s")
