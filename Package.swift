@@ -392,12 +392,18 @@ let simulations: [Target] = [
     name: "Histories", dependencies: ["JSONText"],
     path: "Simulations/Histories", swiftSettings: settings + optimized),
   .target(
+    name: "ScenarioLanguage",
+    dependencies: [
+      "AnswerCore", "ExecutionCore", "Histories", "Operations", "Primitives", "Records",
+    ],
+    path: "Simulations/ScenarioLanguage", swiftSettings: settings + optimized),
+  .target(
     name: "Simulator",
     dependencies: [
       "Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit", "CausalClocks", "SwarmState",
       "GossipCore", "NodeCore", "AnswerCore", "RaftCore", "ControlCore", "MembershipCore",
       "CoordinatorCore", "Histories", "BFTCore", "ExecutionCore", "FeedCore", "MemoryCore",
-      "Operations", "PanelCore",
+      "Operations", "PanelCore", "ScenarioLanguage",
     ],
     path: "Simulations/Simulator", swiftSettings: settings + optimized),
   .target(
@@ -422,20 +428,23 @@ let programs: [Target] = [
     ]),
   module(
     "ScenarioKit", in: "Programs",
-    ["ProgramKit", "Primitives", "JSONText", "Configuration", "Simulator", "Assets", "Platform"]),
+    [
+      "ProgramKit", "Primitives", "JSONText", "Configuration", "ScenarioLanguage", "Assets",
+      "Platform",
+    ]),
   module(
     "Benchmarks", in: "Programs",
     [
       "ProgramKit", "Primitives", "Telemetry", "JSONText", "Platform", "LaneStorage", "Reactor",
       "HTTPClient", "Configuration", "Simulator", "LoadKit", "ScenarioKit", "Database", "Records",
-      "Wire", "AnswerCore",
+      "Wire", "AnswerCore", "ScenarioLanguage",
     ]),
   module(
     "Drills", in: "Programs",
     [
       "ProgramKit", "LoadKit", "Primitives", "Crypto", "Records", "Telemetry", "JSONText",
-      "Platform", "ControlCore", "LaneStorage", "Configuration", "Simulator", "Histories",
-      "ScenarioKit", "HTTPClient", "Database", "Encryption", "VirtualOS", "AnswerCore",
+      "Platform", "ControlCore", "LaneStorage", "Configuration", "ScenarioLanguage", "Histories",
+      "ScenarioKit", "HTTPClient", "Database", "VirtualOS", "AnswerCore",
       "ExecutionCore", "Operations", "PanelCore", "ProofFiles", "Wire",
     ]),
   module(
@@ -462,7 +471,8 @@ let programs: [Target] = [
     "OfflineTools", in: "Programs",
     [
       "AnswerCore", "Configuration", "DecisionCore", "FinalitySimulator", "Histories", "JSONText",
-      "Platform", "Primitives", "ProgramKit", "ScenarioKit", "Simulator", "Drills",
+      "Platform", "Primitives", "ProgramKit", "ScenarioKit", "ScenarioLanguage", "Simulator",
+      "Drills",
     ]),
   module(
     "CommandLineTool", in: "Programs",
@@ -605,11 +615,12 @@ let testTargets: [Target] = [
       "ExecutionCore", "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database",
       "LedgerStorage", "Operations", "Platform",
     ], exclude: ["Golden"]),
+  tests("ScenarioLanguageTests", ["Primitives", "ScenarioLanguage"]),
   tests(
     "SimulatorTests",
     [
       "Primitives", "Crypto", "Records", "CoreKit", "GossipCore",
-      "MembershipCore", "NodeCore", "Simulator", "TestTier", "Histories",
+      "MembershipCore", "NodeCore", "Simulator", "TestTier", "Histories", "ScenarioLanguage",
     ]),
   tests(
     "NodeCoreTests",
@@ -651,16 +662,16 @@ let testTargets: [Target] = [
     "ScenarioKitTests",
     [
       "ScenarioKit", "ProgramKit", "ProgramTestKit", "Primitives", "Records",
-      "Configuration", "Simulator", "NodeRuntime", "QUICTransport", "Assets", "SwarmRuntime",
-      "Platform",
+      "Configuration", "ScenarioLanguage", "NodeRuntime", "QUICTransport", "Assets",
+      "SwarmRuntime", "Platform",
     ]),
   tests(
     "BenchmarksTests",
     [
       "Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText",
-      "Simulator", "Database", "ProgramTestKit",
+      "ScenarioLanguage", "Database", "ProgramTestKit",
     ]),
-  tests("DrillsTests", ["Drills", "Histories", "Simulator", "ProgramTestKit", "JSONText"]),
+  tests("DrillsTests", ["Drills", "Histories", "ScenarioLanguage", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration", "Platform"]),
   tests(
     "ModelAgentsTests",

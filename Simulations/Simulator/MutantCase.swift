@@ -1,3 +1,5 @@
+package import ScenarioLanguage
+
 /// A mutation test: the scenario that exposes a mutant, and the checkers that must detect it.
 package struct MutantCase: Sendable, CustomStringConvertible {
   package let mutant: Mutant

@@ -1,6 +1,7 @@
 package import Histories
 internal import Operations
 package import Primitives
+package import ScenarioLanguage
 
 /// A deterministic simulation of one scenario: a whole cluster in one process, in virtual time,
 /// from one seed.

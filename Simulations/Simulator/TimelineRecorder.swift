@@ -1,5 +1,6 @@
 internal import Histories
 internal import Primitives
+internal import ScenarioLanguage
 
 /// A recorder of a run's faults and of the intervals in which nodes were down, paused or leading.
 struct TimelineRecorder {

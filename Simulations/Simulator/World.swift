@@ -2,6 +2,7 @@ internal import Histories
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 /// A scheduled simulation event.
 enum Action {

@@ -1,7 +1,7 @@
 import Benchmarks
 import Primitives
 import ProgramKit
-import Simulator
+import ScenarioLanguage
 import Testing
 
 struct RegionBenchTests {

@@ -1,5 +1,5 @@
 import Drills
-import Simulator
+import ScenarioLanguage
 import Testing
 
 struct FullScenarioTests {

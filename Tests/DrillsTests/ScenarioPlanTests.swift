@@ -1,6 +1,6 @@
 import Drills
 import Histories
-import Simulator
+import ScenarioLanguage
 import Testing
 
 @Suite struct ScenarioPlanTests {

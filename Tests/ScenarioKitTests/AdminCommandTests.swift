@@ -4,7 +4,7 @@ import ProgramKit
 import QUICTransport
 import Records
 import ScenarioKit
-import Simulator
+import ScenarioLanguage
 import SwarmRuntime
 import Testing
 

@@ -5,7 +5,7 @@ import Foundation
 import ProgramKit
 import ProgramTestKit
 import ScenarioKit
-import Simulator
+import ScenarioLanguage
 import Testing
 
 @Suite struct ScenarioFileTests {

@@ -1,5 +1,6 @@
 import Foundation
 import Primitives
+import ScenarioLanguage
 import Simulator
 import TestTier
 

@@ -1,5 +1,6 @@
 import Histories
 import Records
+import ScenarioLanguage
 import Simulator
 import TestTier
 import Testing

@@ -31,6 +31,10 @@ import Testing
 
   @Test func `declares its imports in the manifest`() { expectNone(ImportRules.declared(tree)) }
 
+  @Test func `builds its drills without the core simulator`() {
+    expectNone(ImportRules.independence(of: "Drills", from: "Simulator", in: tree))
+  }
+
   @Test func `opens SQLite in Database only`() { expectNoneInFiles(BoundaryRules.sqlite) }
 
   @Test func `writes frames in Journal only`() { expectNoneInFiles(BoundaryRules.frames) }

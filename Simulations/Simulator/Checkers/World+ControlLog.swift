@@ -4,6 +4,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// Raft invariants, checked independently against applied entries and disk contents.

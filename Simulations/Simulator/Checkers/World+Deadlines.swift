@@ -6,6 +6,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 /// `deadlines-hold`: timely answers count, and questions settle.

@@ -3,6 +3,7 @@ internal import Operations
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 internal import Wire
 

@@ -1,5 +1,6 @@
 internal import Histories
 internal import Primitives
+internal import ScenarioLanguage
 
 /// Client-side statistics of a run, in the same form as a drill's.
 extension World {

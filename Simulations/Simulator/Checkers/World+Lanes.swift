@@ -3,6 +3,7 @@ internal import GossipCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 /// Checks of applied and published bundles: hash chains, causality, authorship, and equal state at

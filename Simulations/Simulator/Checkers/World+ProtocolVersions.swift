@@ -4,6 +4,7 @@ internal import Crypto
 internal import NodeCore
 internal import Operations
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// Compatibility checks for mixed-version clusters.

@@ -2,6 +2,7 @@ internal import ControlCore
 internal import Histories
 internal import NodeCore
 internal import Primitives
+internal import ScenarioLanguage
 
 /// Closed-loop control plane clients that contend on a few keys. Some read and write keys, some
 /// acquire locks with leases, and some watch.

@@ -4,6 +4,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 
 /// The simulator's control plane driver, the counterpart of `NodeHost+Control`.
 extension World {

@@ -3,6 +3,7 @@ internal import Histories
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// Leases and watches, as their clients see them.

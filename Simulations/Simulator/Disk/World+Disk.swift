@@ -2,6 +2,7 @@ internal import GossipCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 extension World {

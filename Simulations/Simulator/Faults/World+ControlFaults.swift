@@ -3,6 +3,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 
 /// Control plane faults.
 extension World {

@@ -2,6 +2,7 @@ internal import Histories
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 extension World {
   func injectFault(_ fault: Fault) {

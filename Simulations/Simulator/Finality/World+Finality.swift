@@ -6,6 +6,7 @@ internal import GossipCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// Cluster-wide state for the finality checks.

@@ -7,6 +7,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 /// The simulator's driver of memory replication, the counterpart of `MemoryReplicator`.

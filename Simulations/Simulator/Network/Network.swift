@@ -1,4 +1,5 @@
 internal import Primitives
+internal import ScenarioLanguage
 
 /// Two nodes, the smaller first.
 struct PairIndex: Hashable {

@@ -2,6 +2,7 @@ internal import CoordinatorCore
 internal import Crypto
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 /// Relays, when the scenario uses them.
 extension World {

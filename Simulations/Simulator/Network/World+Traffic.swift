@@ -4,6 +4,7 @@ internal import GossipCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// Gossip message delivery. Every message is encoded, decoded and verified.
@@ -124,7 +125,7 @@ extension World {
   /// Retransmits a hello, which a connection requires. While a time bound is checked, pulls are
   /// retransmitted too, as on a QUIC stream: no bound holds under unlimited timeouts.
   private func retransmit(_ message: Message) {
-    let checksDeadlines = scenario.questions != nil || !scenario.gapBounds.isEmpty
+    let checksDeadlines = scenario.questions != nil || scenario.hasGapBounds
     let isReliable =
       switch message.content {
       case .hello: true

@@ -8,6 +8,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 
 /// A node: its key, its disk, its clock and, while it runs, its core.
 ///

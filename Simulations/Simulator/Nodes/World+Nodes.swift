@@ -5,6 +5,7 @@ internal import NodeCore
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 extension World {

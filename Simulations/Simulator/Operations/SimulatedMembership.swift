@@ -10,6 +10,7 @@ internal import ExecutionCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 /// A run of signed membership changes, under faults and against a Byzantine member.
 ///

@@ -1,5 +1,6 @@
 internal import NodeCore
 internal import Primitives
+internal import ScenarioLanguage
 
 /// The checks after every episode.
 extension SimulatedOperator {

@@ -8,6 +8,7 @@ internal import Operations
 internal import Primitives
 internal import RaftCore
 internal import Records
+internal import ScenarioLanguage
 
 /// The steps of procedures, as the manual describes them.
 extension SimulatedOperator {

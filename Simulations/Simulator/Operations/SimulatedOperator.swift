@@ -2,6 +2,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+package import ScenarioLanguage
 
 /// An operator that executes an `OperationsPlan` on a simulated cluster.
 ///

@@ -6,6 +6,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 /// Operator actions on nodes, and node behavior under membership changes.

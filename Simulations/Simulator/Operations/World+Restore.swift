@@ -4,6 +4,7 @@ internal import MemoryCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 /// The contents of a backup: one node's ledger, lanes and control state, and the contents and
 /// keys of all spaces.

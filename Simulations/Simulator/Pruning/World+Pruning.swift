@@ -6,6 +6,7 @@ internal import GossipCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// Pruning, and rejoining after peers have pruned: the counterpart of `SwarmHost+Pruning` and

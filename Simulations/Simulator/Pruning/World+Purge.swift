@@ -3,6 +3,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 /// The purging of `RetentionDriver`, with a workload of increments and memories that are retried at

@@ -5,6 +5,7 @@ internal import SwarmState
 internal import ExecutionCore
 internal import AnswerCore
 internal import NodeCore
+internal import ScenarioLanguage
 
 /// The counterpart of `RetentionDriver`, and a workload of short questions whose answers and ground
 /// truths also arrive twice, late, from partitioned nodes and after the tombstone.

@@ -1,6 +1,7 @@
 internal import FeedCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 /// Clients that subscribe to all writes, each resuming from its last cursor, and the nodes' event
 /// feeds.

@@ -3,6 +3,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import Wire
 
 /// The main workload: clients that register, ask, answer and resolve through random nodes.

@@ -6,6 +6,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 internal import SwarmState
 
 /// The scenario's questions that have been asked.

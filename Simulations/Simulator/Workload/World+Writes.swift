@@ -5,6 +5,7 @@ internal import NodeCore
 internal import Operations
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 extension World {
   /// The time after a write's deadline within which the node must respond.

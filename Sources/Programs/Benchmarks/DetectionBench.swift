@@ -5,7 +5,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The benchmark of failure detection time, and of false positives under packet loss.
 struct DetectionBench: ClusterBenchmark {

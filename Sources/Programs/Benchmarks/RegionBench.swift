@@ -1,6 +1,7 @@
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioLanguage
 internal import Simulator
 
 /// The results of the simulated regions.

@@ -1,6 +1,7 @@
 internal import JSONText
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioLanguage
 internal import Simulator
 
 /// The benchmark, in virtual time, of replication latency and traffic in a large multi-region

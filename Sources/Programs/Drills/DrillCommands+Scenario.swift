@@ -4,7 +4,7 @@ internal import Histories
 internal import JSONText
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 
 extension DrillCommands {
   static func scenario(_ launcher: NodeLauncher) -> Subcommand {

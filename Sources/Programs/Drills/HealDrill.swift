@@ -4,7 +4,7 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// A drill whose rounds partition a cluster in two different ways, kill a node meanwhile, and
 /// measure the recovery time.

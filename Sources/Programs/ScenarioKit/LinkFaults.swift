@@ -1,5 +1,5 @@
 package import Primitives
-package import Simulator
+package import ScenarioLanguage
 
 /// The network faults of a drill, and the link faults that each node must inject for them.
 package struct LinkFaults: Sendable {

@@ -2,7 +2,7 @@ internal import Platform
 internal import Assets
 internal import Configuration
 internal import ProgramKit
-package import Simulator
+package import ScenarioLanguage
 
 /// A fault-injection scenario and its name on the command line.
 ///

@@ -81,6 +81,15 @@ import Testing
     #expect(ImportRules.declared(tree(adding: path, text)).isEmpty)
   }
 
+  @Test(arguments: [
+    ("Node", "Disk", 1), ("Node", "CSodium", 1), ("Node", "Renamed", 1), ("Node", "Count", 0),
+    ("Disk", "Node", 0),
+  ])
+  func `a forbidden dependency is found at any depth`(module: String, other: String, count: Int) {
+    let tree = SourceTree([SourceFile(path: "Package.swift", text: Self.manifest)])
+    #expect(ImportRules.independence(of: module, from: other, in: tree).count == count)
+  }
+
   @Test func `this package's manifest parses`() throws {
     let manifest = Manifest(try #require(SourceTree.shared.file("Package.swift")))
     #expect(manifest.dependencies.count > 20)

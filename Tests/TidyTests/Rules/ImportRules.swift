@@ -113,6 +113,20 @@ enum ImportRules {
     return findings
   }
 
+  /// Rejects a dependency of `module` on `other`, whether direct or through other modules.
+  static func independence(of module: String, from other: String, in tree: SourceTree) -> [Finding]
+  {
+    guard let package = tree.file("Package.swift") else {
+      return [Finding(path: "Package.swift", "is missing")]
+    }
+    let manifest = Manifest(package)
+    if let unknown = [module, other].first(where: { manifest.dependencies[$0] == nil }) {
+      return [Finding(path: "Package.swift", "has no target `\(unknown)`")]
+    }
+    guard manifest.transitiveDependencies(of: module).contains(other) else { return [] }
+    return [Finding(path: "Package.swift", "`\(module)` must not depend on `\(other)`")]
+  }
+
   /// Rejects XCTest, and `@testable` (tests use `package` access, so they also run optimized)
   /// unless `// Breaks in:` explains why the test needs internal access.
   static func testing(_ file: SourceFile) -> [Finding] {

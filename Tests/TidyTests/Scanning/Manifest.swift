@@ -26,6 +26,18 @@ struct Manifest {
     self.dependencies = dependencies
   }
 
+  /// Returns the targets that a target depends on, directly or not.
+  func transitiveDependencies(of target: String) -> Set<String> {
+    var found: Set<String> = []
+    var pending = [target]
+    while let next = pending.popLast() {
+      let added = dependencies[next, default: []].subtracting(found)
+      found.formUnion(added)
+      pending += added
+    }
+    return found
+  }
+
   /// Returns the tokens between an opening bracket and its matching closing bracket.
   private static func group(_ tokens: [Token], opening: Int) -> ArraySlice<Token> {
     var depth = 0

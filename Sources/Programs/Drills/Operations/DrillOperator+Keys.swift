@@ -1,7 +1,7 @@
 internal import Configuration
 internal import JSONText
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The procedures of docs/encryption.md in `drill operations`.
 extension DrillOperator {

@@ -4,7 +4,7 @@ internal import LoadKit
 internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The loss of the whole cluster, and its restore.
 extension DrillOperator {

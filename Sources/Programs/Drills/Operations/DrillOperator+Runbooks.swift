@@ -3,7 +3,7 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 internal import VirtualOS
 
 /// A procedure of the manual that needs real files or commands, and so is not in a simulated plan.

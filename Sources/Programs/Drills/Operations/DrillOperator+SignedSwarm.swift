@@ -4,7 +4,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The signed swarm of `drill operations`, which must keep every verdict through all episodes.
 /// While it cannot have four hosts, it exists only as a backup.

@@ -1,8 +1,8 @@
-internal import Simulator
 internal import Configuration
 internal import JSONText
 internal import LoadKit
 internal import ProgramKit
+internal import ScenarioLanguage
 
 /// The two peered swarms that `drill operations` keeps through every procedure. The strict one
 /// changes validators manually, and the one with three hosts loses finality with any of them.

@@ -5,7 +5,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The steps of a plan, each as the manual describes it.
 extension DrillOperator {

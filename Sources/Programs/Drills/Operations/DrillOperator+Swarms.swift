@@ -3,7 +3,7 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 internal import LoadKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// Swarms besides `main` in `drill operations`.
 extension DrillOperator {

@@ -5,7 +5,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 internal import VirtualOS
 
 /// The simulated operator of `drill operations`, which manages the node processes and the active

@@ -2,7 +2,7 @@ internal import Configuration
 internal import JSONText
 internal import Platform
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The drill that runs an `OperationsPlan` on real processes.
 ///

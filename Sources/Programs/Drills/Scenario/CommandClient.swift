@@ -3,7 +3,7 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import Primitives
-internal import Simulator
+internal import ScenarioLanguage
 
 /// A control plane client that runs operations sequentially through random nodes, and records each
 /// in the history.

@@ -6,7 +6,7 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The fault injector for a drill's nodes, which also records each fault.
 final class FaultInjector {

@@ -3,7 +3,7 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import Primitives
-internal import Simulator
+internal import ScenarioLanguage
 
 /// A client that writes to lanes through any node, at one level: questions, and CRDT records that
 /// other clients write at the same time.

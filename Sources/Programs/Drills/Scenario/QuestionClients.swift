@@ -4,7 +4,7 @@ internal import LoadKit
 internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The agents that ask and answer a scenario's questions, and the readers of their outcomes.
 final class QuestionClients: Sendable {

@@ -3,7 +3,7 @@ internal import JSONText
 internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The checker of a scenario drill's final state and history.
 struct ScenarioChecker {

@@ -4,7 +4,7 @@ internal import LoadKit
 internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The clients of a scenario, with their credentials and shared log.
 struct ScenarioClients: Sendable {

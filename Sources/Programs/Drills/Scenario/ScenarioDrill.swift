@@ -5,7 +5,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// A drill that runs a scenario on real processes and checks the result.
 ///

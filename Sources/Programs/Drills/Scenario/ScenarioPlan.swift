@@ -1,6 +1,6 @@
 internal import Primitives
 internal import Records
-package import Simulator
+package import ScenarioLanguage
 
 /// The faults of a scenario that real processes support, and their labels.
 package enum ScenarioPlan {

@@ -5,7 +5,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import Records
-internal import Simulator
+internal import ScenarioLanguage
 
 /// The runner of a scenario's lies, beside honest agents, and the checker of their invariants.
 struct LieChecker: Sendable {

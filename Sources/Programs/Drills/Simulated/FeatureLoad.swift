@@ -4,7 +4,7 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 internal import VirtualOS
 
 /// The clients of `drill operations` that a simulated scenario adds for its features, and their

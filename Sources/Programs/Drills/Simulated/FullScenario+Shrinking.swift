@@ -1,5 +1,5 @@
 internal import Primitives
-internal import Simulator
+internal import ScenarioLanguage
 
 extension FullScenario {
   /// The limit on the candidates that one shrink tries.

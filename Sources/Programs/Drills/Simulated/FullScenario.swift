@@ -1,7 +1,7 @@
 internal import Primitives
 internal import ProgramKit
 package import ScenarioKit
-package import Simulator
+package import ScenarioLanguage
 
 /// The text that determines a whole-node simulation, seed included.
 package struct FullScenario: Sendable {

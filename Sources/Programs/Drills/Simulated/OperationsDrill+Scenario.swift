@@ -1,5 +1,5 @@
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// `drill operations` as a scenario file, with one `procedure` statement for each episode.
 extension OperationsDrill {

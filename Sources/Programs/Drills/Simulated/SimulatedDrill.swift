@@ -4,7 +4,7 @@ internal import JSONText
 internal import Platform
 internal import Primitives
 package import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 internal import VirtualOS
 
 /// One drill in a `VirtualKernel`, which takes over the process. `FullRun` starts that process.

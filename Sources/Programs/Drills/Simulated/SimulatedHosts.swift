@@ -3,7 +3,7 @@ internal import JSONText
 internal import Platform
 internal import Primitives
 internal import ProgramKit
-internal import Simulator
+internal import ScenarioLanguage
 internal import VirtualOS
 
 /// The machines of a simulated scenario: their faults, and the service manager and operator that

@@ -4,7 +4,7 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
-internal import Simulator
+internal import ScenarioLanguage
 
 /// `simulate --full`: runs the seeds, reports them, and shrinks the first failure.
 struct FullSimulation {

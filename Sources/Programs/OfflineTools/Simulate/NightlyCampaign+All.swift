@@ -2,6 +2,7 @@ internal import FinalitySimulator
 internal import Platform
 internal import ProgramKit
 internal import ScenarioKit
+internal import ScenarioLanguage
 internal import Simulator
 
 extension NightlyCampaign {

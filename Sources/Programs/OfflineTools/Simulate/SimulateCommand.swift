@@ -2,6 +2,7 @@ package import Drills
 internal import Platform
 package import ProgramKit
 internal import ScenarioKit
+internal import ScenarioLanguage
 internal import Simulator
 
 /// `simulate`: runs seeded simulations of entire clusters in virtual time.

@@ -1,4 +1,5 @@
 internal import ScenarioKit
+internal import ScenarioLanguage
 internal import Simulator
 
 /// The scenario or plan that `simulate` runs for each seed.

@@ -75,6 +75,13 @@ package struct OperationsPlan: Hashable, Sendable {
     package let leadMilliseconds: UInt64
     /// The total duration, which exceeds the lead.
     package let milliseconds: UInt64
+
+    package init(kind: Kind, step: Int, leadMilliseconds: UInt64, milliseconds: UInt64) {
+      self.kind = kind
+      self.step = step
+      self.leadMilliseconds = leadMilliseconds
+      self.milliseconds = milliseconds
+    }
   }
 
   /// The nodes of the cluster by role, each list ascending.

@@ -1,4 +1,4 @@
-import Simulator
+import ScenarioLanguage
 import Testing
 
 @Suite struct OperationsPlanTests {

@@ -3,7 +3,8 @@ internal import Records
 
 /// The specification of a simulation: a cluster, its environment, its clients and its faults.
 ///
-/// Nodes are counted from 0 here and from 1 in the text form; see `docs/simulation.md`.
+/// `ScenarioLanguage` describes runs and executes none, so that the simulator and drills can share
+/// it. Nodes are counted from 0 here and from 1 in the text form; see `docs/simulation.md`.
 package struct Scenario: Sendable {
   /// Network conditions.
   package struct Network: Sendable {
@@ -104,12 +105,12 @@ package struct Scenario: Sendable {
   /// The number of nodes, 1 to `nodesMax`.
   package var nodeCount = 5
   /// The number of initial members, if the others join later.
-  var founderCount: Int?
+  package var founderCount: Int?
   /// Whether an operator drives the run. Nodes then announce themselves, and connect only with
   /// members that they know of.
-  var isOperated = false
+  package var isOperated = false
   /// Whether nodes make snapshots of the final state although they keep all history.
-  var makesSnapshots = false
+  package var makesSnapshots = false
   /// The number of swarms that the nodes host, each with its own clients.
   package var swarmCount = 1
   /// The number of hosts of the second swarm, if it moves between nodes.
@@ -128,7 +129,7 @@ package struct Scenario: Sendable {
   /// Blocks per epoch; `nil` for a swarm without finality.
   package var epochLength: UInt64?
   /// The number of founders that validate, counting from the first.
-  var validatorsMax = Int.max
+  package var validatorsMax = Int.max
   /// The file's statements, to distinguish explicit values from defaults.
   package var statements: [String] = []
   /// The cluster's initial protocol version.
@@ -187,7 +188,7 @@ package struct Scenario: Sendable {
 
   /// Returns the scenario of a swarm other than `main`: the same clients, and the faults that
   /// target it.
-  func part(ofSwarm number: Int) -> Scenario {
+  package func part(ofSwarm number: Int) -> Scenario {
     var part = self
     part.steps = steps.filter { $0.swarm == number }
     part.swarmCount = 1
@@ -217,7 +218,7 @@ package struct TimeRange: Hashable, Sendable {
   }
 
   /// Returns a uniformly random duration in the range.
-  func pick(_ random: inout Xoshiro256) -> TimeSpan {
+  package func pick(_ random: inout Xoshiro256) -> TimeSpan {
     TimeSpan(nanoseconds: random.next(in: shortest.nanoseconds...longest.nanoseconds))
   }
 }

@@ -1,5 +1,5 @@
 import Primitives
-import Simulator
+import ScenarioLanguage
 import Testing
 
 @Suite struct ScenarioParserTests {

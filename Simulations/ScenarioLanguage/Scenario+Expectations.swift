@@ -10,6 +10,9 @@ struct GapBound: Sendable {
 }
 
 extension Scenario {
+  /// Whether the scenario has any of `gapBounds`.
+  package var hasGapBounds: Bool { !gapBounds.isEmpty }
+
   /// Evaluates the workload expectations, for the simulator and for drills. One that was never
   /// exercised is not met.
   package func expectations(
