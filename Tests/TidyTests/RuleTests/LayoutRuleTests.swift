@@ -15,14 +15,14 @@ import Testing
   }
 
   @Test(arguments: [
-    SampleFile.function(lines: 51), "struct S {\n" + SampleFile.function(lines: 51) + "}\n",
-    "let text = \"}\\(f { $0 })\" // }\n" + SampleFile.function(lines: 51),
-    "protocol P {\n  func a()\n  var b: Int { get }\n}\n" + SampleFile.function(lines: 51),
-    "struct S {\n  init(a: () -> Int = { 1 }) {\n" + String(repeating: "\n", count: 51) + "}\n}",
-    "struct S {\n  var a: Int {\n" + String(repeating: "\n", count: 51) + "}\n}",
-    "let a = \"\"\"\n  }}}}\" \\(b ?? \"}\")\n  \"\"\"\n" + SampleFile.function(lines: 51),
-    "let a = #\"\\\"#\n" + SampleFile.function(lines: 51),
-    "func `it isn't \"}`() {" + String(repeating: "\n", count: 52) + "}",
+    SampleFile.function(lines: 71), "struct S {\n" + SampleFile.function(lines: 71) + "}\n",
+    "let text = \"}\\(f { $0 })\" // }\n" + SampleFile.function(lines: 71),
+    "protocol P {\n  func a()\n  var b: Int { get }\n}\n" + SampleFile.function(lines: 71),
+    "struct S {\n  init(a: () -> Int = { 1 }) {\n" + String(repeating: "\n", count: 71) + "}\n}",
+    "struct S {\n  var a: Int {\n" + String(repeating: "\n", count: 71) + "}\n}",
+    "let a = \"\"\"\n  }}}}\" \\(b ?? \"}\")\n  \"\"\"\n" + SampleFile.function(lines: 71),
+    "let a = #\"\\\"#\n" + SampleFile.function(lines: 71),
+    "func `it isn't \"}`() {" + String(repeating: "\n", count: 72) + "}",
   ])
   func `a long function is rejected`(text: String) {
     #expect(LayoutRules.scannable(SampleFile.core(text)).isEmpty)
@@ -30,16 +30,16 @@ import Testing
   }
 
   @Test(arguments: [
-    SampleFile.function(lines: 50), SampleFile.function(lines: 30) + SampleFile.function(lines: 30),
-    "struct S {\n" + String(repeating: "  let a = 1\n", count: 60) + "}\n",
-    "func f() {\n  let text = \"}\"\n}\n" + String(repeating: "// }\n", count: 60),
+    SampleFile.function(lines: 70), SampleFile.function(lines: 40) + SampleFile.function(lines: 40),
+    "struct S {\n" + String(repeating: "  let a = 1\n", count: 80) + "}\n",
+    "func f() {\n  let text = \"}\"\n}\n" + String(repeating: "// }\n", count: 80),
   ])
   func `a short function passes`(text: String) {
     #expect(LayoutRules.scannable(SampleFile.core(text)).isEmpty)
     #expect(LayoutRules.bodyLength(SampleFile.core(text)).isEmpty)
   }
 
-  @Test(arguments: [(50, 0), (51, 1)])
+  @Test(arguments: [(70, 0), (71, 1)])
   func `the length of a C function is limited`(lines: Int, findings: Int) {
     let body = String(repeating: "  if (x == '{') { f(\"}\"); }\n", count: lines)
     let text = "struct s { int a; };\nstatic int f(int x)\n{\n" + body + "}\n"

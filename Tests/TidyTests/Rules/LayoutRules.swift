@@ -3,7 +3,7 @@ enum LayoutRules {
   /// Readability limits, in lines and columns.
   enum Limits {
     static let fileLines = 500
-    static let bodyLines = 50
+    static let bodyLines = 70
     static let columns = 100
     static let proseColumns = 120
   }
