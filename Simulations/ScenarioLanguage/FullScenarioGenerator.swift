@@ -76,8 +76,10 @@ package struct FullScenarioGenerator {
   }
 
   private mutating func fill(_ template: String, nodeCount: Int, victim: Int) -> [String] {
-    let (start, length) = (random.next(in: 2_000...8_000), random.next(in: 100...3_000))
-    let (end, first) = (start + length, random.next(below: nodeCount))
+    let start = random.next(in: 2_000...8_000)
+    let length = random.next(in: 100...3_000)
+    let end = start + length
+    let first = random.next(below: nodeCount)
     let values: [Character: String] = [
       "S": "\(start)ms", "E": "\(end)ms", "D": "\(length)ms", "L": "\(end + 1_000)ms",
       "R": "\(end + random.next(in: 1...pick([20, 200, 1_000])))ms", "A": "\(first + 1)",

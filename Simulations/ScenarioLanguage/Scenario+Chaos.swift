@@ -16,7 +16,8 @@ private final class ChaosPlanner {
   private(set) var steps: [Scenario.Step] = []
 
   init(_ scenario: Scenario, _ random: Xoshiro256) {
-    (self.scenario, self.random) = (scenario, random)
+    self.scenario = scenario
+    self.random = random
   }
 
   /// Schedules the scenario's random faults, all in the middle of the run.

@@ -68,7 +68,8 @@ extension Scenario {
   }
 
   func readLie(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    let (node, name) = try (reader.node(of: nodeCount), reader.next("a behaviour"))
+    let node = try reader.node(of: nodeCount)
+    let name = try reader.next("a behaviour")
     guard let lie = Lie(rawValue: String(name)) else {
       throw reader.error(
         "unknown behaviour '\(name)'; use " + Lie.allCases.map(\.rawValue).joined(separator: ", "))

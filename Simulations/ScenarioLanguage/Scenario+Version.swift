@@ -5,8 +5,10 @@ internal import Records
 /// A scenario's protocol version and finality, inferred from the workload unless the file sets
 /// them.
 extension Scenario {
-  /// The epoch length and the number of validators of `cluster up`.
-  private static let standard: (epochLength: UInt64, validators: Int) = (10_000, 10)
+  /// The epoch length of `cluster up`.
+  private static let standardEpochLength: UInt64 = 10_000
+  /// The most validators that `cluster up` chooses.
+  private static let standardValidatorsMax = 10
 
   /// A warning for a file that simulates an older version without testing upgrades.
   package var versionNotice: String? {
@@ -42,9 +44,9 @@ extension Scenario {
     let isImplied =
       epochLength == nil
       && (clients.finalMillionths > 0 || implying.contains(where: statements.contains))
-    if isImplied { epochLength = Self.standard.epochLength }
+    if isImplied { epochLength = Self.standardEpochLength }
     if isImplied || statements.contains("protocol") || nodeCount > ValidatorSet.countMax {
-      validatorsMax = Self.standard.validators
+      validatorsMax = Self.standardValidatorsMax
     }
   }
 }

@@ -71,7 +71,8 @@ package struct ScenarioGenerator {
   private mutating func fill(_ template: String) -> String {
     var nodes = (1...nodeCount).map(String.init)
     random.shuffle(&nodes)
-    let (start, length) = (random.next(in: 1_200...3_500), random.next(in: 500...4_000))
+    let start = random.next(in: 1_200...3_500)
+    let length = random.next(in: 500...4_000)
     let values: [Character: String] = [
       "S": "\(start)ms", "E": "\(start + length)ms", "D": "\(length)ms", "A": nodes[0],
       "B": nodes[1],

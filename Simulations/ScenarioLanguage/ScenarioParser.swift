@@ -159,9 +159,8 @@ extension Scenario {
     case "commands", "ordered", "local", "quorum", "final":
       try reader.expect("within")
       let bound = try reader.duration("the longest time without an acknowledged write")
-      let (tier, isPerNode) = (
-        WriteTier(rawValue: String(word)) ?? .ordered, reader.accept("everywhere")
-      )
+      let tier = WriteTier(rawValue: String(word)) ?? .ordered
+      let isPerNode = reader.accept("everywhere")
       if tier == .ordered, !isPerNode {
         orderedGap = bound
       } else {

@@ -47,9 +47,8 @@ package enum Simulation {
   {
     var scenario = scenario
     if options.mutant == .ignoreWatermark {
-      (scenario.protocolVersion, scenario.outdated) = (
-        min(scenario.protocolVersion, Tick.protocolVersion - 1), Array(0..<scenario.nodeCount)
-      )
+      scenario.protocolVersion = min(scenario.protocolVersion, Tick.protocolVersion - 1)
+      scenario.outdated = Array(0..<scenario.nodeCount)
     }
     let world = World(scenario, seed: seed, options: options)
     world.run()

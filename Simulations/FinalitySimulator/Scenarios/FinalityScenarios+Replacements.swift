@@ -49,7 +49,8 @@ extension FinalityScenario {
     replacement.startDelay = delay(below: 100)
     replacement.leadTime = delay(below: 400)
     replacement.releaseDelay = delay(below: 600)
-    let (restartAfter, partitionDuration) = (delay(below: 300), delay(below: 1_500))
+    let restartAfter = delay(below: 300)
+    let partitionDuration = delay(below: 1_500)
     switch random.next(below: 5) {
     case 0: replacement.restarts = ([host], restartAfter)
     case 1: replacement.restarts = (Array(0..<validators), restartAfter)

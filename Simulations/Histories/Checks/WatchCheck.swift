@@ -132,7 +132,8 @@ package enum WatchCheck {
     _ events: [WatchEvent], within range: (after: UInt64, through: UInt64), _ ids: [ChangeID],
     _ record: HistoryRecord, _ violations: inout HistoryViolations
   ) {
-    var (low, high) = (0, ids.count)
+    var low = 0
+    var high = ids.count
     while low < high {
       let middle = (low + high) / 2
       if ids[middle].revision <= range.after { low = middle + 1 } else { high = middle }

@@ -47,7 +47,8 @@ extension TimelineChart {
   /// Shades each node's row by its partition group.
   mutating func drawPartitions() {
     for partition in timeline.partitions {
-      let (start, end) = (xPosition(partition.start), xPosition(partition.end))
+      let start = xPosition(partition.start)
+      let end = xPosition(partition.end)
       for (number, group) in partition.groups.enumerated() {
         let letter = Self.letter(number)
         let names = group.map { timeline.nodes[$0] }.joined(separator: ", ")
@@ -68,7 +69,8 @@ extension TimelineChart {
   }
 
   mutating func drawLanes() {
-    let (start, end) = (xPosition(timeline.start), xPosition(timeline.end))
+    let start = xPosition(timeline.start)
+    let end = xPosition(timeline.end)
     for (node, name) in timeline.nodes.enumerated() {
       let top = laneTop(node)
       markup.element(
@@ -86,7 +88,8 @@ extension TimelineChart {
 
   private mutating func drawLeader(_ interval: Timeline.Interval) {
     guard case .leader(let term) = interval.state else { return }
-    let (start, end) = (xPosition(interval.start), xPosition(interval.end))
+    let start = xPosition(interval.start)
+    let end = xPosition(interval.end)
     let top = laneTop(interval.node)
     let length = Milliseconds.brief(interval.end - interval.start)
     box(
@@ -99,7 +102,8 @@ extension TimelineChart {
   }
 
   private mutating func drawState(_ interval: Timeline.Interval) {
-    let (start, end) = (xPosition(interval.start), xPosition(interval.end))
+    let start = xPosition(interval.start)
+    let end = xPosition(interval.end)
     let top = laneTop(interval.node)
     let length = Milliseconds.brief(interval.end - interval.start)
     switch interval.state {

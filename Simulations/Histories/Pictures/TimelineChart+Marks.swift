@@ -13,7 +13,8 @@ extension TimelineChart {
     let faults = timeline.orderedFaults
     for fault in faults {
       guard let node = fault.node else { continue }
-      let (x, y) = (Self.number(xPosition(fault.at)), laneTop(node) + 21)
+      let x = Self.number(xPosition(fault.at))
+      let y = laneTop(node) + 21
       markup.empty("circle", ["class": "fault", "cx": x, "cy": "\(y)", "r": "2.5"])
     }
     var next = 0

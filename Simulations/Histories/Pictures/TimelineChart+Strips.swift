@@ -19,7 +19,8 @@ extension TimelineChart {
       for gap in marked { drawGap(gap, top: top, base: base) }
       drawColumns(strip.successes, style: strip.tier.rawValue, base: base, height: base - top - 14)
       if failed > 0 { drawFailures(strip.failures, base: base) }
-      let (start, end) = (xPosition(timeline.start), xPosition(timeline.end))
+      let start = xPosition(timeline.start)
+      let end = xPosition(timeline.end)
       markup.empty(
         "line",
         [

@@ -6,7 +6,8 @@ package struct PartitionInterval: Sendable {
   package var end = UInt64.max
 
   package init(_ groups: [[Int]], from start: UInt64) {
-    (self.groups, self.start) = (groups, start)
+    self.groups = groups
+    self.start = start
   }
 
   fileprivate func separates(_ node: Int, from other: Int) -> Bool {

@@ -21,7 +21,8 @@ package struct QuestionRecord: Sendable {
   package var settlement: (outcome: String, at: UInt64)?
 
   package init(deadline: UInt64, answerCount: Int) {
-    (self.deadline, answers) = (deadline, Array(repeating: Answer(), count: answerCount))
+    self.deadline = deadline
+    answers = Array(repeating: Answer(), count: answerCount)
   }
 
   /// The stored answers that the settled outcome leaves out.

@@ -22,11 +22,15 @@ package struct WorkloadReport: Equatable, Sendable {
 
   package init(_ availability: Availability, _ questions: [QuestionRecord]) {
     self.availability = availability
-    let (submitted, excluded) = (questions.flatMap(\.answers), questions.flatMap(\.refused))
-    (asked, settled) = (questions.count, questions.count { $0.settlement != nil })
+    let submitted = questions.flatMap(\.answers)
+    let excluded = questions.flatMap(\.refused)
+    asked = questions.count
+    settled = questions.count { $0.settlement != nil }
     changed = questions.count(where: \.hasChanged)
-    (answers, timely) = (submitted.count(where: \.isWritten), submitted.count(where: \.isTimely))
-    (refused, timelyRefused) = (excluded.count, excluded.count(where: \.isTimely))
+    answers = submitted.count(where: \.isWritten)
+    timely = submitted.count(where: \.isTimely)
+    refused = excluded.count
+    timelyRefused = excluded.count(where: \.isTimely)
     settleMaxNanoseconds = questions.compactMap(\.delay).max() ?? 0
   }
 

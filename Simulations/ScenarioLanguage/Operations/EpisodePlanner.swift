@@ -75,7 +75,8 @@ struct EpisodePlanner {
   /// Replacing a lost validator needs a quorum of the others, which is impossible with only three
   /// validators.
   private mutating func replacement() -> [Step]? {
-    let (lostNode, newNode) = (pick(roster.members), roster.nodeCount)
+    let lostNode = pick(roster.members)
+    let newNode = roster.nodeCount
     let isValidator = roster.validators.contains(lostNode)
     guard !isValidator || roster.validators.count >= ExecutionLimits.validatorsMin else {
       return nil

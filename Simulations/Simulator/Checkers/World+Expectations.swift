@@ -36,9 +36,8 @@ extension World {
     summary.tiers = WriteGaps.ofAllTiers(
       in: attempts, faults: faults, from: 0, to: summary.nanoseconds)
     summary.leaderChanges = max(0, control.leaders.count - 1)
-    (summary.hadFaults, summary.healNanoseconds) = (
-      !faults.isEmpty, verdict.convergedAfter?.nanoseconds
-    )
+    summary.hadFaults = !faults.isEmpty
+    summary.healNanoseconds = verdict.convergedAfter?.nanoseconds
     summary.workload = verdict.workload
     summary.expectations =
       verdict.violation.map { [.init($0.checker.rawValue, actual: $0.detail, isMet: false)] }

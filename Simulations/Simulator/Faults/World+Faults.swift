@@ -49,7 +49,8 @@ extension World {
     case .pause(let node, let duration): pause(node, for: duration)
     case .slowNetwork(let delay, let duration): change { $0.slowdown = (delay, now + duration) }
     case .slowDisk(let node, let latency, let duration):
-      (nodes[node].slowLatency, nodes[node].slowUntil) = (latency, now + duration)
+      nodes[node].slowLatency = latency
+      nodes[node].slowUntil = now + duration
     case .clockJump(let node, let milliseconds):
       nodes[node].clockOffsetMilliseconds += milliseconds
     case .equivocate(let node, let only): equivocate(node, only)

@@ -143,8 +143,10 @@ extension World {
 
   private func performPendingEffects(of index: Int) {
     guard let memories = nodes[index].memories else { return }
-    let (effects, views) = (memories.pendingEffects, memories.pendingViews)
-    (memories.pendingEffects, memories.pendingViews) = (ReplicationEffects(), [])
+    let effects = memories.pendingEffects
+    let views = memories.pendingViews
+    memories.pendingEffects = ReplicationEffects()
+    memories.pendingViews = []
     for (id, member, request) in effects.requests { send(request, id, to: member, from: index) }
     for (token, body) in effects.responses { respond(body, to: token, from: index) }
     if !effects.operations.isEmpty {

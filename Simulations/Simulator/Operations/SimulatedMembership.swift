@@ -38,9 +38,8 @@ final class SimulatedMembership {
     driver = SimulatedOperator(OperationsPlan(seed: seed, episodes: 1), options: options)
     var scenario = Scenario(operated: Simulation.membershipName, founders: 1, nodes: Self.nodeCount)
     scenario.makesSnapshots = seed.isMultiple(of: 2)
-    (driver.world, driver.roster) = (
-      World(scenario, seed: seed, options: options), .init(founders: 1)
-    )
+    driver.world = World(scenario, seed: seed, options: options)
+    driver.roster = .init(founders: 1)
     authorizedSets = [[driver.world.nodes[0].id]]
     driver.onAdvance = { [unowned self] in tick() }
   }
@@ -67,7 +66,8 @@ final class SimulatedMembership {
 
   private func changeMembers() throws(Stopped) {
     for node in 1...3 { try join(node, begin(.add), expecting: node < 3 ? [0] : [0, 1, 2, 3]) }
-    let (old, isLost) = (driver.random.next(below: 4), driver.random.chance(Ratio(1, in: 2)))
+    let old = driver.random.next(below: 4)
+    let isLost = driver.random.chance(Ratio(1, in: 2))
     var validators = [0, 1, 2, 3, 4].filter { $0 != old }
     // The memories that a sole node held reach their new replicas before it is lost.
     for node in driver.roster.members { try driver.waitUntilReady(node) }

@@ -128,9 +128,8 @@ extension SimulatedOperator {
     func ids(_ nodes: [Int]) -> [NodeID] { nodes.map { world.nodes[$0].id }.sorted() }
     var next = roster
     next.apply(step)
-    let (change, target) = (
-      ValidatorChange(added: ids(added), removed: ids(removed)), ids(next.validators)
-    )
+    let change = ValidatorChange(added: ids(added), removed: ids(removed))
+    let target = ids(next.validators)
     var due = world.now
     try wait(for: "'\(step)'") {
       let running = world.members.filter(\.isAlive)

@@ -151,7 +151,10 @@ final class SimulatedOperator {
       guard !running.isEmpty else { return (nil, "no member is running") }
       let node = world.nodes[running[random.next(below: running.count)]]
       inFlight = (node, node.incarnation)
-      send(node.index) { (failure, inFlight) = ($0, nil) }
+      send(node.index) {
+        failure = $0
+        inFlight = nil
+      }
       return (node.index, text)
     }
   }
@@ -181,14 +184,17 @@ extension Scenario {
     makesSnapshots = count > 0 || plan.seed.isMultiple(of: 2)
     // Procedures must also work in a cluster that has not finished its upgrade.
     if plan.seed.isMultiple(of: 7) {
-      (protocolVersion, outdated) = (MemoryOperation.protocolVersion, Array(0..<nodeCount))
+      protocolVersion = MemoryOperation.protocolVersion
+      outdated = Array(0..<nodeCount)
     }
   }
 
   /// Creates the scenario of a cluster that an operator drives, under a light load.
   init(operated name: String, founders: Int, nodes: Int) {
     self.init(name: name)
-    (founderCount, nodeCount, isOperated) = (founders, nodes, true)
+    founderCount = founders
+    nodeCount = nodes
+    isOperated = true
     epochLength = 10_000
     clients.writesPerSecond = 5
     clients.finalMillionths = 300_000

@@ -118,7 +118,8 @@ final class SimulatedPlacement {
       return
     }
     if isCurrent, !node.isPresent {
-      (hostingSince[index], node.isPresent) = (replica.since, true)
+      hostingSince[index] = replica.since
+      node.isPresent = true
       world.startNode(index)
     }
     guard node.isAlive else { return }
@@ -148,7 +149,8 @@ final class SimulatedPlacement {
   }
 
   private func discard(at index: Int) {
-    let (node, acknowledged) = (world.nodes[index], world.ledger.acknowledged)
+    let node = world.nodes[index]
+    let acknowledged = world.ledger.acknowledged
     _ = node.withMachine { $0.close(world.swarmIndex, at: node.moment(at: world.now)) }
     world.loseHost(of: index)
     // A host that leaves gracefully loses nothing, not even its `local` writes.

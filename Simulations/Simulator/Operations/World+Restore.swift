@@ -48,7 +48,8 @@ extension World {
     self.init(scenario, seed: old.operationsRandom.next(), options: old.options)
     (now, audit, probes, trace) = (old.now, old.audit, old.probes, old.trace)
     (eventCount, isIdle, operations) = (old.eventCount, old.isIdle, old.operations)
-    (ledger.writes, control.statistics) = (old.ledger.writes, old.control.statistics)
+    ledger.writes = old.ledger.writes
+    control.statistics = old.control.statistics
     // Use fresh keys, because the linearizability check assumes that keys are initially absent.
     commands.prefix = "key-\(now.nanoseconds)-"
     probes[.clusterRestored] += 1

@@ -98,9 +98,8 @@ extension WriteKind {
     let question: QuestionID = write.identifier()
     let policy = QuestionPolicy(closeAfterAnswers: 1, forfeitMillionths: 500_000)
     var wrongAnswer = answer(to: question)
-    (wrongAnswer.form, wrongAnswer.stakeMillionths) = (
-      AnswerFormat(.short).lenient(under: write.protocolVersion), 1_000
-    )
+    wrongAnswer.form = AnswerFormat(.short).lenient(under: write.protocolVersion)
+    wrongAnswer.stakeMillionths = 1_000
     let truth = Resolution(
       question: question, resolver: writer, form: wrongAnswer.form, value: "no", aliases: ["never"])
     write.submit([
@@ -143,7 +142,8 @@ extension WriteKind {
       guard let outcome = write.world.nodes[write.node].outcome(of: id) else {
         return write.fail("its last draft did not end it")
       }
-      (truth.resolver, truth.witness) = (writer, outcome.encoded)
+      truth.resolver = writer
+      truth.witness = outcome.encoded
       write.submit([.panel(.resolve(truth))]) {
         write.acknowledge { node in
           node.outcome(of: id).map { $0.winner == draft && $0.resolution != nil } == true
@@ -232,7 +232,8 @@ extension WriteKind {
 
 extension WriteKind {
   private static let key = WriteKind(name: "key", levels: [nil]) { write in
-    let (liveKey, deletedKey) = (controlName("kept", write), controlName("deleted", write))
+    let liveKey = controlName("kept", write)
+    let deletedKey = controlName("deleted", write)
     write.command(.put(key: deletedKey, value: [1])) { _ in
       write.command(.delete(key: deletedKey)) { _ in
         write.command(.put(key: liveKey, value: [2], condition: .mustBeAbsent)) { _ in

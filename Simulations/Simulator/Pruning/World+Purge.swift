@@ -44,7 +44,8 @@ extension World {
   private func retries(_ round: UInt64) -> [SwarmOperation] {
     let number =
       round - min(round, chainRandom.next(in: 0...(chainRandom.next(below: 3) == 0 ? 30 : 1)))
-    let (agent, memory) = (World.retentionAgents[0], MemoryID(high: 0xd793, low: number))
+    let agent = World.retentionAgents[0]
+    let memory = MemoryID(high: 0xd793, low: number)
     switch chainRandom.next(below: 5) {
     case 0:
       let replaced =

@@ -102,7 +102,8 @@ extension World {
   private func ask(_ number: Int, _ plan: PlannedQuestion) {
     scheduleQuestion(number + 1)
     guard let index = plan.nodes.first(where: serves), let time = time(at: index) else { return }
-    let (deadline, end) = (time + plan.window.nanoseconds / 1_000_000, now + plan.window)
+    let deadline = time + plan.window.nanoseconds / 1_000_000
+    let end = now + plan.window
     questions.entries[number] = QuestionTracker.Entry(
       record: QuestionRecord(deadline: end.nanoseconds, answerCount: plan.answers.count),
       deadlineMilliseconds: deadline)

@@ -19,7 +19,8 @@ extension World {
     let alive = writableNodes()
     let request = workload.next()
     guard !alive.isEmpty else {
-      let (node, time) = (Int(request.choice % UInt64(nodes.count)), now.nanoseconds)
+      let node = Int(request.choice % UInt64(nodes.count))
+      let time = now.nanoseconds
       return ledger.attempts.append(
         WriteAttempt(
           tier: request.level.tier, call: time, returned: time, outcome: .refused, node: node))

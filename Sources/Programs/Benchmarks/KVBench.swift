@@ -85,7 +85,8 @@ package struct KVBench: ClusterBenchmark {
         "\(target.name), \(clients) \(clients == 1 ? "client" : "clients"): \(result.summary)")
     }
     guard results.count > 1 else { return results[0].json }
-    let (subject, other) = (results[0].medians, results[1].medians)
+    let subject = results[0].medians
+    let other = results[1].medians
     let rate = subject.operationsPerSecond / max(other.operationsPerSecond, 1)
     let latency = Double(subject.medianMicroseconds) / Double(max(other.medianMicroseconds, 1))
     return results[0].json.appending([

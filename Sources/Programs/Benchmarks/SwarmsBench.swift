@@ -114,7 +114,9 @@ struct SwarmsBench: ClusterBenchmark {
     let loads = try others.map {
       Monitor(try AnswerLoad(endpoints: $0.endpoints, clientCount: nodes, bytes: 120))
     }
-    var (baseline, underLoad, operations): ([UInt64], [UInt64], Double) = ([], [], 0)
+    var baseline: [UInt64] = []
+    var underLoad: [UInt64] = []
+    var operations = 0.0
     for _ in 0..<rounds {
       for swarm in others { try settle(swarm) }
       baseline += try write(to: production)

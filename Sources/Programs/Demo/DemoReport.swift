@@ -11,13 +11,15 @@ struct DemoTally: Sendable {
   /// Counts an agent's replies.
   init(_ agent: DemoAgent, verdicts: [DemoVerdict], replies: [[DemoState.Reply?]]) {
     self.agent = agent
-    var (answered, correct) = (0, 0)
+    var answered = 0
+    var correct = 0
     for (verdict, row) in zip(verdicts, replies) {
       guard case .answered(let value)? = row[agent.index] else { continue }
       answered += 1
       correct += DemoVerdict.agree(value, verdict.question.truth) ? 1 : 0
     }
-    (self.answered, self.correct) = (answered, correct)
+    self.answered = answered
+    self.correct = correct
   }
 }
 

@@ -17,7 +17,8 @@ package struct Share: Hashable, Sendable {
   /// The 95 % Wilson score interval (Wilson 1927), in tenths of a percent.
   package var interval: ClosedRange<Int> {
     guard total > 0 else { return 0...1_000 }
-    let (share, count) = (Double(part) / Double(total), Double(total))
+    let share = Double(part) / Double(total)
+    let count = Double(total)
     let zSquared = 1.959_964 * 1.959_964
     let center = share + zSquared / (2 * count)
     let margin = (zSquared * (share * (1 - share) / count + zSquared / (4 * count * count)))

@@ -151,7 +151,8 @@ struct FlipDrill: Drill {
     _ file: DatabaseFile, of victim: Int, _ cluster: LocalCluster, _ writers: AnswerWriters,
     _ context: DrillContext
   ) throws -> Flip {
-    let (signals, console) = (context.signals, context.console)
+    let signals = context.signals
+    let console = context.console
     let timeout = Self.convergenceMillisecondsMax
     let directory = Files.resolve("data/main", in: try cluster.node(victim).dir)
     let repairLog = RepairLog(directory: directory)

@@ -120,7 +120,8 @@ struct KillDrill: Drill {
   }
 
   private func checkResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
-    let (abandonedCount, unexpected) = (writers.quorum.value.abandonedCount, writers.unexpected)
+    let abandonedCount = writers.quorum.value.abandonedCount
+    let unexpected = writers.unexpected
     verdict.require(
       writers.acknowledged + abandonedCount + unexpected.count >= answers,
       else: "not every answer was submitted")

@@ -14,7 +14,8 @@ package struct AnswerLoad {
   /// Asks the questions, waits until every node has them, and spreads clients over the nodes.
   package init(endpoints: [String], processes: [Int32] = [], clientCount: Int, bytes: Int) throws {
     generator = LoadGenerator(processes: processes)
-    let (total, threads) = (AnswerLoad.questionCount, 32)
+    let total = AnswerLoad.questionCount
+    let threads = 32
     let questions = try Threads.map(Array(0..<threads)) { index in
       let count = total / threads + (index < total % threads ? 1 : 0)
       return try AnswerLoad.ask(count, at: index % endpoints.count, endpoints)

@@ -32,7 +32,8 @@ package struct ScenarioFile: Sendable {
   }
 
   private init(path: String, text: String) throws {
-    (self.path, self.text) = (path, text)
+    self.path = path
+    self.text = text
     let title = path.split(separator: "/").last.map { $0.prefix { $0 != "." } } ?? ""
     do {
       scenario = try Scenario(name: String(title), parsing: text)

@@ -67,7 +67,9 @@ enum BoundaryRules {
         \.1.text))
     let seesC = code.contains { ["Glibc", "CPlatform"].contains($0.text) }
     return code.indices.dropFirst().dropLast().filter { index in
-      let (before, name, after) = (code[index - 1].text, code[index].text, code[index + 1].text)
+      let before = code[index - 1].text
+      let name = code[index].text
+      let after = code[index + 1].text
       guard code[index].kind == .word else { return false }
       if hostTypes.contains(name) { return !declared.contains(name) }
       guard after == "(", before != "func", before != "case" else { return false }

@@ -16,7 +16,10 @@ struct CurveChart {
   let panels: [Panel]
   private var caption = ""
 
-  init(caption: String, panels: [Panel]) { (self.caption, self.panels) = (caption, panels) }
+  init(caption: String, panels: [Panel]) {
+    self.caption = caption
+    self.panels = panels
+  }
 
   /// Plots the report fields named by `keys` for all points.
   init(_ points: [ScalePoint], keys: [String]) {

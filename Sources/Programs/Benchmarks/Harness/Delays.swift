@@ -26,7 +26,8 @@ struct Delays: Sendable {
       }
       return UInt64((number * 1_000).rounded())
     }
-    (syncMicroseconds, roundTripMicroseconds) = try (read("sync-delay"), read("rtt"))
+    syncMicroseconds = try read("sync-delay")
+    roundTripMicroseconds = try read("rtt")
   }
 
   var isEmpty: Bool { syncMicroseconds == 0 && roundTripMicroseconds == 0 }

@@ -196,9 +196,9 @@ struct LifecycleBench: Sendable {
       return .bytes((0..<count).map { _ in UInt8(truncatingIfNeeded: random.next()) })
     }
     // As in the load, the open questions are answered agent by agent, a block's worth at a time.
-    let (openCount, key, lane) = (
-      LifecycleBench.nodeCount * settings.batchCount, randomID(0), randomID(0, count: 32)
-    )
+    let openCount = LifecycleBench.nodeCount * settings.batchCount
+    let key = randomID(0)
+    let lane = randomID(0, count: 32)
     for start in stride(from: numbers.lowerBound, to: numbers.upperBound, by: 4 * openCount) {
       try database.transaction { () throws(SQLiteError) in
         for number in numbers[start...].prefix(4 * openCount) {

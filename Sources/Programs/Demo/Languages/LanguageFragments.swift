@@ -79,7 +79,8 @@ package struct LanguageFragments: Sendable {
   /// equally likely.
   package func choose(_ count: Int, seed: UInt64) -> [LanguageFragment] {
     var random = Xoshiro256(seed: seed, purpose: "demo questions")
-    var (pools, sample) = (pools, [LanguageFragment]())
+    var pools = pools
+    var sample = [LanguageFragment]()
     while sample.count < count && !pools.isEmpty {
       let language = random.next(below: pools.count)
       let index = random.next(below: pools[language].count)

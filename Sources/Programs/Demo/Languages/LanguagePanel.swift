@@ -9,7 +9,8 @@ package enum LanguagePanel {
     var translations = InstalledTranslations.system
     var texts = translations.read()
     if !texts.missing.isEmpty, let django = InstalledTranslations.django() {
-      (translations, texts) = (django, django.read())
+      translations = django
+      texts = django.read()
     }
     if !texts.missing.isEmpty { reportMissing(texts.missing, console) }
     guard let detectors, texts.missing.isEmpty else {

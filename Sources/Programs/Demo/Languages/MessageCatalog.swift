@@ -87,7 +87,8 @@ private struct CatalogReader {
   }
 
   mutating func string(describedAt offset: Int) throws(CatalogFault) -> ArraySlice<UInt8> {
-    let (length, start) = (try number(at: offset), try number(at: offset + 4))
+    let length = try number(at: offset)
+    let start = try number(at: offset + 4)
     guard length <= byteBudget, start <= bytes.count - length else { throw .corrupt }
     byteBudget -= length
     return bytes[start..<(start + length)]

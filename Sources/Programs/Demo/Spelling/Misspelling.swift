@@ -40,7 +40,8 @@ package struct MisspellingDictionary: Sendable {
     let text = TextDecoder.text(text)
     entries = text.split(separator: UInt8(ascii: "\n")).compactMap { line in
       guard let dash = line.firstIndex(of: UInt8(ascii: "-")) else { return nil }
-      let (word, rest) = (line[..<dash], line[line.index(after: dash)...])
+      let word = line[..<dash]
+      let rest = line[line.index(after: dash)...]
       guard rest.first == UInt8(ascii: ">") else { return nil }
       var correction = rest.dropFirst()
       while correction.last == UInt8(ascii: " ") { correction.removeLast() }

@@ -36,7 +36,9 @@ struct DrillClient {
     _ number: Int, as agent: DrillAgent, endpoints: [String], level: String,
     attemptMilliseconds: Int = 2_000, _ ledger: Monitor<WriteLedger>, _ threads: ThreadGroup
   ) {
-    (self.number, self.level, self.attemptMilliseconds) = (number, level, attemptMilliseconds)
+    self.number = number
+    self.level = level
+    self.attemptMilliseconds = attemptMilliseconds
     (self.ledger, self.threads) = (ledger, threads)
     client = APIClient(
       endpoints: endpoints, preferredIndex: number % endpoints.count, token: agent.token,

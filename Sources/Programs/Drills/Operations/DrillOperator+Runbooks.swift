@@ -55,10 +55,10 @@ extension DrillOperator {
   }
 
   private func changeSettings(of node: Int) throws {
-    let (path, offSite) = (
-      "\(self[node].dir)/\(NodeSettings.fileName)", DrillBackups(context, named: "off-site")
-    )
-    let (original, script) = (try NodeSettings(contentsOf: path), "\(context.directory)/copy")
+    let path = "\(self[node].dir)/\(NodeSettings.fileName)"
+    let offSite = DrillBackups(context, named: "off-site")
+    let original = try NodeSettings(contentsOf: path)
+    let script = "\(context.directory)/copy"
     try Files.makeDirectory(offSite.directory)
     try Files.create(
       script, Array("#!/bin/sh\nexec cp \"$1\" \(ShellText.quoted(offSite.directory))\n".utf8),
@@ -70,9 +70,9 @@ extension DrillOperator {
         ? 1 : 0
     }
     var settings = original
-    (settings.isReadOnly, settings.historySeconds, settings.backup) = (
-      true, 1, BackupSettings(directory: "backups")
-    )
+    settings.isReadOnly = true
+    settings.historySeconds = 1
+    settings.backup = BackupSettings(directory: "backups")
     settings.backup?.command = script
     settings.backup?.everySeconds = 2
     try Files.replace(path, with: settings.json)
@@ -192,7 +192,8 @@ extension DrillOperator {
   }
 
   private func restoreSwarm() throws {
-    let (swarm, backups) = (standingSwarms[0].swarm, DrillBackups(context, named: "swarm-backups"))
+    let swarm = standingSwarms[0].swarm
+    let backups = DrillBackups(context, named: "swarm-backups")
     _ = try retry("a backup") {
       try context.command([
         "backup", "create", cluster.directory, "--all", "--to", backups.directory,
@@ -208,7 +209,8 @@ extension DrillOperator {
   /// Loses two of three voters, which host the three-host swarm. More losses could take all
   /// replicas of a memory. The survivors take `quorum` writes that cannot become final.
   private func recoverFromQuorumLoss() throws {
-    let (voters, count) = (try hosts(of: standingSwarms[1].swarm), roster.members.count)
+    let voters = try hosts(of: standingSwarms[1].swarm)
+    let count = roster.members.count
     for node in voters + roster.members.filter({ !voters.contains($0) }) {
       try take(.setRole(node, isVoter: voters.contains(node)))
     }
@@ -243,7 +245,8 @@ extension DrillOperator {
     try context.command(
       ["swarm", "recover", "main", "--apply"] + roster.members.flatMap { ["--from", self[$0].dir] }
         + DrillBackups.planOptions(nodes: count, in: directory, isEncrypted: isEncrypted))
-    (lostNodes, roster) = ([], OperationsPlan.Roster(founders: count))
+    lostNodes = []
+    roster = OperationsPlan.Roster(founders: count)
     try startCluster(in: directory)
   }
 

@@ -66,7 +66,8 @@ extension DrillOperator {
   }
 
   private func archive(_ swarm: SignedSwarm) throws {
-    let (directory, host) = (backups(of: swarm).directory, signedHosts[0])
+    let directory = backups(of: swarm).directory
+    let host = signedHosts[0]
     _ = try retry("a backup of the signed swarm") {
       try context.command([
         "backup", "create", self[host].dir, "--swarm", SignedSwarm.name, "--to", directory,

@@ -18,7 +18,8 @@ extension DrillOperator {
           name,
           ["environment": .string(environment), "hosts": .strings(hosts.map { self[$0].id })],
           by: operatorClient, at: cluster.endpoints))
-      (writes.peer, writes.pauseMilliseconds) = (peer, 1_000)
+      writes.peer = peer
+      writes.pauseMilliseconds = 1_000
       return writes
     }
     for writes in standingSwarms { try writes.addPeering(by: operatorClient) }
@@ -35,7 +36,8 @@ extension DrillOperator {
         "PUT", "\(swarm.path)/peerings/\(other.name)",
         ["send": ["sync"], "accept": ["sync"], "agent": agent], retryPolicy: .faultTolerant)
     }
-    let (writer, path) = (source.client(), "/v1/records/synced/key")
+    let writer = source.client()
+    let path = "/v1/records/synced/key"
     _ = try writer.send("PUT", "/v1/collections/synced", ["policy": "lww"])
     _ = try writer.send("PUT", path, ["value": "copied"])
     let body: JSONValue = ["collection": "synced", "everySeconds": .number(1)]

@@ -22,7 +22,8 @@ extension DrillOperator {
     let count = min(members.count - 1, 3)
     try withSwarm(on: Array(members.prefix(count))) { swarm in
       for index in 0..<count {
-        let (old, new) = (members[index], members[(index + count) % members.count])
+        let old = members[index]
+        let new = members[(index + count) % members.count]
         try changeHost("PUT", new, at: swarm.path, killing: index == 0 ? new : nil)
         try changeHost(
           "DELETE", old, at: swarm.path, killing: index == 0 ? nil : members[index + index % 2])

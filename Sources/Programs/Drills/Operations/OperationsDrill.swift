@@ -87,7 +87,9 @@ struct OperationsDrill: Drill {
   private let procedures: [Procedure]
 
   init(_ plan: OperationsPlan, _ procedures: [Procedure], isEncrypted: Bool) {
-    (self.plan, self.procedures, self.isEncrypted) = (plan, procedures, isEncrypted)
+    self.plan = plan
+    self.procedures = procedures
+    self.isEncrypted = isEncrypted
   }
 
   init(_ options: inout OptionReader) {
@@ -148,7 +150,8 @@ struct OperationsDrill: Drill {
           milliseconds: SystemClock.milliseconds - start))
     }
     let count = episodes.count { $0.procedure.plan != nil }
-    let (sequence, conditions) = (plan.lines(through: count), conditions(driver))
+    let sequence = plan.lines(through: count)
+    let conditions = conditions(driver)
     try driver.cluster.killAll()
     verdict.add("seed", .number(plan.seed), "seed")
     verdict.add("nodes", .number(nodes), "initial nodes")

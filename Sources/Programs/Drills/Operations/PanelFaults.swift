@@ -16,7 +16,8 @@ struct PanelFaults {
   private let nodes: [OperationsClients.Member]
 
   init(_ driver: DrillOperator) throws {
-    (self.driver, nodes) = (driver, driver.clients.members.value)
+    self.driver = driver
+    nodes = driver.clients.members.value
     panel = try StubPanel(
       members: 3, agrees: false, at: nodes.map(\.endpoint), in: driver.context.directory,
       driver.context.launcher)

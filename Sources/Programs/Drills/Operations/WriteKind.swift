@@ -95,7 +95,8 @@ extension WriteKind {
   }
 
   private static let erasedAgent = WriteKind(name: "an erased agent", levels: [.final]) { session in
-    let (agent, path) = try (session.register(), "/v1/questions/" + ask(session, [:]))
+    let agent = try session.register()
+    let path = try "/v1/questions/" + ask(session, [:])
     try session.send("POST", "\(path)/answers", ["value": "yes"], as: agent.token)
     try session.send("POST", "\(path)/resolve", ["value": "yes"])
     var query: String? = ""

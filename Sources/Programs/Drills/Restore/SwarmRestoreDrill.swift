@@ -14,7 +14,9 @@ struct SwarmRestoreDrill {
   let objectiveSeconds: Int
 
   func run(_ cluster: LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
-    let (backups, name, node) = (DrillBackups(context), "\(environment)", cluster.file.nodes[0])
+    let backups = DrillBackups(context)
+    let name = "\(environment)"
+    let node = cluster.file.nodes[0]
     let operatorClient = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
     try backups.setRecipient(cluster)
     let swarm = try TrialSwarm(

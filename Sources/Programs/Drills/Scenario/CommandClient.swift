@@ -24,7 +24,9 @@ final class CommandClient {
 
   init(_ number: Int, of clients: ScenarioClients) {
     let commands = clients.scenario.commands
-    (self.number, token, log) = (number, clients.target.adminToken, clients.log)
+    self.number = number
+    token = clients.target.adminToken
+    log = clients.log
     keys = (0..<commands.keys).map { "key-\($0)" }
     intervalNanoseconds = 1_000_000_000 * UInt64(commands.count) / commands.perSecond
     versions = Array(repeating: 0, count: commands.keys)

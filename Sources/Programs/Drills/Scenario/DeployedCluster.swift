@@ -14,7 +14,8 @@ struct DeployedCluster {
   /// Discovers the members, and numbers them in name order. Does not modify the cluster.
   init(_ arguments: ArgumentList, nodeCount: Int, _ console: Console) throws {
     self.console = console
-    let (token, seeds) = try (APIOptions.requiredToken(arguments), APIOptions.endpoints(arguments))
+    let token = try APIOptions.requiredToken(arguments)
+    let seeds = try APIOptions.endpoints(arguments)
     let authority = try APIOptions.trustedAuthority(arguments)
     let clients = seeds.map { APIClient(endpoints: [$0], token: token, authorityFile: authority) }
     let seedIDs = try clients.map { try $0.get("/v1/status")["node"] }

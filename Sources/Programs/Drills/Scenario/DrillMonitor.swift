@@ -64,7 +64,10 @@ final class DrillMonitor {
   /// Restricts polling to serving nodes, since a timeout would delay the other polls. Agreement
   /// still requires down and paused nodes, but not removed ones.
   func updateNodes(from injector: FaultInjector) {
-    state.update { ($0.serving, $0.removed) = (injector.serving, injector.removed) }
+    state.update {
+      $0.serving = injector.serving
+      $0.removed = injector.removed
+    }
   }
 
   /// Clears the agreement time, so that the next agreement is measured.

@@ -58,7 +58,9 @@ final class FaultInjector {
   private let seed: UInt64
 
   init(_ target: DrillTarget, remote: RemoteFaults?, network: Scenario.Network?, seed: UInt64) {
-    (self.target, self.remote, self.seed) = (target, remote, seed)
+    self.target = target
+    self.remote = remote
+    self.seed = seed
     probes = target.ids.indices.map { target.operatorClient($0, target.polling) }
     links = LinkFaults(nodeCount: target.ids.count, network: network)
     pendingNodes = Set(target.ids.indices)

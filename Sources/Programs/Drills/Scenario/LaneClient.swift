@@ -22,7 +22,9 @@ final class LaneClient {
 
   init(_ number: Int, _ tier: WriteTier, of clients: ScenarioClients) {
     let load = clients.scenario.clients
-    (self.number, self.tier, self.clients) = (number, tier, clients)
+    self.number = number
+    self.tier = tier
+    self.clients = clients
     intervalNanoseconds =
       1_000_000_000 * UInt64(Self.count(for: tier, load)) / load.writesPerSecond * 1_000_000
       / load.millionths(of: tier)
@@ -44,7 +46,8 @@ final class LaneClient {
   func run(_ threads: ThreadGroup) {
     var next = SystemClock.nanoseconds + random.next(in: 0...intervalNanoseconds)
     while threads.wait(until: next) {
-      let ((request, read), call) = (nextRequest(), SystemClock.nanoseconds)
+      let (request, read) = nextRequest()
+      let call = SystemClock.nanoseconds
       next = call + random.next(in: 0...(2 * intervalNanoseconds))
       let outcome = selector.send(
         request, nodeTimeoutMilliseconds: clients.timeoutMilliseconds, &random

@@ -156,7 +156,8 @@ final class QuestionClients: Sendable {
   private func watch(_ node: Int, _ threads: ThreadGroup) {
     let reader = clients.target.client(node, clients.target.polling)
     while threads.wait(until: SystemClock.nanoseconds + 100_000_000) {
-      let (snapshot, now) = (questions.value, SystemClock.nanoseconds)
+      let snapshot = questions.value
+      let now = SystemClock.nanoseconds
       for index in snapshot.indices
       where snapshot[index].record.settlement == nil && snapshot[index].record.deadline < now {
         if read(index, by: reader, recordsTentative: false) == false || threads.isCancelled {

@@ -24,7 +24,9 @@ final class RemoteFaults: Sendable {
 
   /// Acquires an empty lease on every node, or on none if any fails.
   init(_ target: DrillTarget, holder: String, seed: UInt64) throws {
-    (self.target, self.holder, self.seed) = (target, holder, seed)
+    self.target = target
+    self.holder = holder
+    self.seed = seed
     leases = Monitor(Array(repeating: Lease(), count: target.ids.count))
     for node in target.ids.indices {
       do {
@@ -58,7 +60,8 @@ final class RemoteFaults: Sendable {
     let client = target.operatorClient(node, target.polling)
     var renewedAt = SystemClock.milliseconds
     while !threads.isCancelled {
-      let (lease, now) = (leases.value[node], SystemClock.milliseconds)
+      let lease = leases.value[node]
+      let now = SystemClock.milliseconds
       if now - renewedAt >= Self.leaseSeconds * 1_000 {
         leases.update {
           $0[node].failure = "the faults of node \(node + 1) expired during the drill"

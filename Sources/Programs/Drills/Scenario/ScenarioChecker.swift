@@ -104,7 +104,8 @@ struct ScenarioChecker {
   /// Returns the acknowledged writes that some node lacks. Nodes are queried in parallel.
   private func missing(_ writes: [ScenarioLog.LaneWrite]) throws -> [String] {
     context.console.error("looking for \(writes.count) acknowledged writes on every node")
-    let (isPruned, losses) = (context.kernel != nil && scenario.pruning != nil, injector.dataLosses)
+    let isPruned = context.kernel != nil && scenario.pruning != nil
+    let losses = injector.dataLosses
     return try Threads.map(members) { [target = injector.target] node in
       // A node has no proofs from before its snapshot. Its rows equal those of the others.
       let hasHistory = !isPruned && losses[node] == nil
@@ -205,9 +206,8 @@ struct ScenarioChecker {
       verdict.expectations.append(
         .init("at most \(limit) leaders", actual: "\(count)", isMet: count <= limit))
     }
-    let (count, examples) = (
-      log.unexpected.count, log.unexpected.prefix(10).joined(separator: "; ")
-    )
+    let count = log.unexpected.count
+    let examples = log.unexpected.prefix(10).joined(separator: "; ")
     verdict.expectations.append(
       .init(
         "no unexpected responses", actual: count == 0 ? "none" : "\(count): \(examples)",

@@ -19,7 +19,9 @@ struct ScenarioClients: Sendable {
 
   /// Registers agents and defines collections, before any fault is injected.
   init(_ scenario: Scenario, _ target: DrillTarget, seed: UInt64) throws {
-    (self.scenario, self.target, self.seed) = (scenario, target, seed)
+    self.scenario = scenario
+    self.target = target
+    self.seed = seed
     let count =
       scenario.clients.count + (scenario.questions == nil ? 0 : PlannedQuestion.answerCount + 1)
     let admin = target.client(0, .faultTolerant)

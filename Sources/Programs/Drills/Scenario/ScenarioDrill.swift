@@ -79,9 +79,8 @@ final class ScenarioDrill {
   /// Waits until every node serves the swarm under the newest protocol version.
   private func waitForVersion(_ target: DrillTarget) throws {
     for node in target.ids.indices {
-      let (operatorClient, client) = (
-        target.operatorClient(node, target.polling), target.client(node, target.polling)
-      )
+      let operatorClient = target.operatorClient(node, target.polling)
+      let client = target.client(node, target.polling)
       try context.signals.wait(
         for: "node \(node + 1) to be ready", milliseconds: Self.agreementMilliseconds
       ) {
@@ -109,7 +108,9 @@ final class ScenarioDrill {
       "\(injector.ids.count) nodes are ready"
         + (injector.remote == nil ? " in \(context.directory)" : ""))
     let clients = try ScenarioClients(scenario, injector.target, seed: seed)
-    let (questions, threads, watchers) = (QuestionClients(clients), ThreadGroup(), ThreadGroup())
+    let questions = QuestionClients(clients)
+    let threads = ThreadGroup()
+    let watchers = ThreadGroup()
     defer { for group in [threads, watchers] { group.stop() } }
     let features = try hosts.map { _ in try FeatureLoad(scenario, injector, context) }
     lies = try LieChecker(scenario, injector, context)

@@ -23,8 +23,10 @@ struct Liar {
 
   /// Writes every kind of statement bare, altered, self-signed, and signed for another chain.
   func forge() throws -> Int {
-    let (question, chain) = (swarm.question(by: swarm.asker), swarm.admin.genesis.chain)
-    let (ownKey, authors) = (SigningKey(seed: Entropy.digest()), swarm.agents + [swarm.asker])
+    let question = swarm.question(by: swarm.asker)
+    let chain = swarm.admin.genesis.chain
+    let ownKey = SigningKey(seed: Entropy.digest())
+    let authors = swarm.agents + [swarm.asker]
     var other = swarm.admin.genesis
     other.name = "other"
     try relay([swarm.sign(.ask(question), by: swarm.asker)])
@@ -46,9 +48,11 @@ struct Liar {
 
   /// Repeats statements with later stamps: after a redefinition, a verdict and a revocation.
   func replay() throws -> Int {
-    let ((owner, registration), agent) = (swarm.newcomer(), swarm.agents[0])
+    let (owner, registration) = swarm.newcomer()
+    let agent = swarm.agents[0]
     var panel = try swarm.panel()
-    (panel.name, panel.owner) = ("panel-\(owner.agent)", owner.agent)
+    panel.name = "panel-\(owner.agent)"
+    panel.owner = owner.agent
     let definitions = [1, 2].map { (serial: UInt8) in
       panel.members.removeLast()
       return swarm.sign(.panel(.define(panel)), [serial, 0, 0, 0, 0, 0, 0, 0], by: owner)
@@ -77,13 +81,17 @@ struct Liar {
 
   /// Shows agents another question, panel, prompt and order of candidates than the ledger has.
   func swap() throws -> Int {
-    let (asker, agent, panel) = (swarm.asker, swarm.agents[0], try swarm.panel())
-    let (question, request) = (swarm.question(by: asker), swarm.request(to: panel))
+    let asker = swarm.asker
+    let agent = swarm.agents[0]
+    let panel = try swarm.panel()
+    let question = swarm.question(by: asker)
+    let request = swarm.request(to: panel)
     try relay([
       swarm.sign(.ask(question), by: asker),
       swarm.sign(.panel(.consult(request)), panel.context, by: asker),
     ])
-    var (shownPanel, shownRequest) = (panel, request)
+    var shownPanel = panel
+    var shownRequest = request
     shownPanel.members.removeLast()
     shownRequest.prompt = SignedSwarm.text("another prompt")
     var moved = swarm.sign(
@@ -107,8 +115,11 @@ struct Liar {
     }
     task.candidates.reverse()
     var ballot = Contribution()
-    (ballot.consultation, ballot.member, ballot.step) = (request.id, agent.agent, 1)
-    (ballot.kind, ballot.scores) = (.ballot, task.candidates.indices.map { UInt8($0) })
+    ballot.consultation = request.id
+    ballot.member = agent.agent
+    ballot.step = 1
+    ballot.kind = .ballot
+    ballot.scores = task.candidates.indices.map { UInt8($0) }
     let envelope = swarm.sign(.panel(.contribute(ballot)), task.context, by: agent)
     return try count + expect([(envelope.encoded, .wrongContext)])
   }
@@ -116,7 +127,9 @@ struct Liar {
   /// Omits each subset of five agents, of which a bare majority of the electorate says yes. In
   /// questions it also says no for the custodial agent.
   func omit(from kind: FinalVerdict.Kind) throws -> Int {
-    let (asker, panel, majority) = (swarm.asker, try swarm.panel(), kind == .question ? 4 : 3)
+    let asker = swarm.asker
+    let panel = try swarm.panel()
+    let majority = kind == .question ? 4 : 3
     let schedules = (0..<1 << swarm.agents.count).map { subset in
       swarm.agents.enumerated().filter { subset >> $0.offset & 1 == 1 }.map {
         (agent: $1, value: $0 < majority ? "yes" : "no")
@@ -173,9 +186,8 @@ struct Liar {
       ("DELETE", "\(SignedSwarm.path)?force=true", nil), ("POST", "/v1/swarms", plan),
     ]
     for (method, path, body) in commands {
-      let (client, key) = (
-        APIClient(endpoints: [node.api], token: operatorToken), APIClient.freshKey()
-      )
+      let client = APIClient(endpoints: [node.api], token: operatorToken)
+      let key = APIClient.freshKey()
       _ = try swarm.retry("\(method) \(path)") { _ in try client.send(method, path, body, key: key)
       }
       // The hosts get time to obey, since the next command would supersede this one.

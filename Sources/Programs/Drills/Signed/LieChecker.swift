@@ -38,7 +38,8 @@ struct LieChecker: Sendable {
   /// Creates a signed swarm on all nodes and starts its agents; `nil` if no node lies.
   init?(_ scenario: Scenario, _ injector: FaultInjector, _ context: DrillContext) throws {
     guard !scenario.liars.isEmpty else { return nil }
-    (nodes, operatorToken) = (injector.cluster.file.nodes, injector.target.operatorToken)
+    nodes = injector.cluster.file.nodes
+    operatorToken = injector.target.operatorToken
     honest = nodes.indices.filter { !scenario.liars.contains($0) }
     swarm = try SignedSwarm(on: nodes, of: injector.cluster, context)
     swarm.nodes = honest.map { injector.target.urls[$0] }
@@ -140,7 +141,8 @@ struct LieChecker: Sendable {
     while let from = query {
       let page = try swarm.client(node).get("/v1/ledger/blocks?limit=64\(from)")
       for block in page["blocks"]?.array ?? [] {
-        let (height, hash) = (block["height"]?.integer ?? 0, block["hash"] ?? .null)
+        let height = block["height"]?.integer ?? 0
+        let hash = block["hash"] ?? .null
         guard state.read({ $0.blockHashes[height] ?? hash }) == hash else {
           throw WorkFailure("\(node) has a second block at height \(height)")
         }

@@ -39,7 +39,9 @@ extension SignedSwarm {
   func question(by author: AgentKey) -> QuestionPosting {
     var posting = QuestionPosting(
       terms: QuestionTerms(Self.form, policy: QuestionPolicy(boundsWeights: true)))
-    (posting.asker, posting.text, posting.minimumAnswers) = (author.agent, APIClient.freshKey(), 1)
+    posting.asker = author.agent
+    posting.text = APIClient.freshKey()
+    posting.minimumAnswers = 1
     posting.deadlineMilliseconds = SystemClock.wallMilliseconds + 7_200_000
     posting.question = SwarmOperation.ask(posting).subjectID()
     return posting
@@ -63,8 +65,11 @@ extension SignedSwarm {
 
   func request(to panel: PanelDefinition, seconds: UInt32 = 3_600) -> ConsultationRequest {
     var request = ConsultationRequest()
-    (request.asker, request.panel, request.space) = (asker.agent, panel.name, panel.space)
-    (request.prompt, request.procedure.seconds) = (Self.text(APIClient.freshKey()), seconds)
+    request.asker = asker.agent
+    request.panel = panel.name
+    request.space = panel.space
+    request.prompt = Self.text(APIClient.freshKey())
+    request.procedure.seconds = seconds
     request.id = SwarmOperation.panel(.consult(request)).subjectID()
     return request
   }
@@ -72,8 +77,10 @@ extension SignedSwarm {
   func draft(_ value: String, for request: ConsultationRequest, by author: AgentKey) -> Contribution
   {
     var draft = Contribution()
-    (draft.consultation, draft.member) = (request.id, author.agent)
-    (draft.kind, draft.text) = (.answer, Self.text(value))
+    draft.consultation = request.id
+    draft.member = author.agent
+    draft.kind = .answer
+    draft.text = Self.text(value)
     draft.value = KeyedHash(truncating: draft.text.digest)
     return draft
   }
@@ -93,15 +100,20 @@ extension SignedSwarm {
 
   /// Returns a valid operation of each kind that needs a signature, none of which was signed.
   func inventions(about open: QuestionPosting) throws -> [SwarmOperation] {
-    let (panel, posting) = (try panel(), answer("forged", to: open, by: agents[0]))
-    let (request, hidden) = (request(to: panel), AnswerReveal(posting, salt: Entropy.identifier()))
-    var (recovered, truth, cancellation) = (
-      hidden, ConsultationResolution(), ConsultationCancellation()
-    )
+    let panel = try panel()
+    let posting = answer("forged", to: open, by: agents[0])
+    let request = request(to: panel)
+    let hidden = AnswerReveal(posting, salt: Entropy.identifier())
+    var recovered = hidden
+    var truth = ConsultationResolution()
+    var cancellation = ConsultationCancellation()
     recovered.commitStamp = OperationStamp(
       time: HybridTime(raw: 1), lane: LaneID(digest: .zero), number: 1, index: 0)
-    (truth.resolver, truth.text, truth.witness) = (asker.agent, request.prompt, [0])
-    (cancellation.consultation, cancellation.agent) = (request.id, asker.agent)
+    truth.resolver = asker.agent
+    truth.text = request.prompt
+    truth.witness = [0]
+    cancellation.consultation = request.id
+    cancellation.agent = asker.agent
     return [
       newcomer().registration, .ask(question(by: asker)), .answer(posting),
       .commit(hidden.commitment), .reveal(hidden), .reveal(recovered),

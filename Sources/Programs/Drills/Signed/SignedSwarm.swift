@@ -39,16 +39,20 @@ struct SignedSwarm: Sendable {
       "--genesis", "\(hosts[0].dir)/\(Genesis.fileName)", "--api", hosts[0].api, "--token-file",
       cluster.file.operatorTokenFile,
     ])
-    (admin, nodes) = (try AgentKey(text: SecretFile.read(file)), hosts.map(\.api))
+    admin = try AgentKey(text: SecretFile.read(file))
+    nodes = hosts.map(\.api)
     var keys = (0..<7).map { [admin] _ in
       AgentKey(admin.genesis, token: AgentRegistration.freshToken(), seed: Entropy.digest())
     }
     keys[6].seed = SigningKey(custodialToken: Array(keys[6].token.utf8)).seed
-    (asker, agents, custodial) = (keys[0], Array(keys[1...5]), keys[6])
+    asker = keys[0]
+    agents = Array(keys[1...5])
+    custodial = keys[6]
     for (index, key) in keys.enumerated() {
       var agent = AgentRegistration(
         "signer \(index)", "Signs in a drill", key == asker ? "ask" : "answer")
-      (agent.token, agent.isCustodial) = (key.text, key == custodial)
+      agent.token = key.text
+      agent.isCustodial = key == custodial
       record("\(key.agent)")
       try send("POST", "/v1/agents/register", agent.body, as: admin)
     }
@@ -98,7 +102,8 @@ struct SignedSwarm: Sendable {
 
   /// Has all five agents give the same answer, and throws unless the asker gets it as conclusive.
   func decideUnanimously(_ kind: FinalVerdict.Kind) throws {
-    let (text, isQuestion) = (APIClient.freshKey(), kind == .question)
+    let text = APIClient.freshKey()
+    let isQuestion = kind == .question
     record(text)
     let body = JSONValue.present([
       "text": .string(text), "closeAfterAnswers": isQuestion ? .number(agents.count) : nil,
@@ -165,7 +170,8 @@ struct SignedSwarm: Sendable {
 
   /// Throws unless the agents, questions and answers in a node's live tables were all signed.
   func checkAuthorship(at node: String) throws {
-    let (reader, signed) = (client(node), signed.value)
+    let reader = client(node)
+    let signed = signed.value
     @discardableResult
     func check(_ list: String, in path: String = "/v1", _ fields: (JSONValue) -> [JSONValue?])
       throws -> [JSONValue]

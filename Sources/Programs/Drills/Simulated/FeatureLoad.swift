@@ -19,9 +19,10 @@ struct FeatureLoad {
 
   /// Creates agents and swarms, before any fault is injected.
   init(_ scenario: Scenario, _ injector: FaultInjector, _ context: DrillContext) throws {
-    (self.scenario, cluster, target, self.context) = (
-      scenario, injector.cluster, injector.target, context
-    )
+    self.scenario = scenario
+    cluster = injector.cluster
+    target = injector.target
+    self.context = context
     let features = scenario.full.features
     if features.contains(.backups) { try DrillBackups(context).setRecipient(cluster) }
     var kinds = features.contains(.everything) ? WriteKind.all.filter { !$0.isSlow } : []
@@ -109,9 +110,8 @@ struct FeatureLoad {
   }
 
   private mutating func createSwarms() throws {
-    let (hasQueue, admin) = (
-      scenario.full.features.contains(.queue), target.operatorClient(0, .faultTolerant)
-    )
+    let hasQueue = scenario.full.features.contains(.queue)
+    let admin = target.operatorClient(0, .faultTolerant)
     let count = max(scenario.swarmCount, hasQueue ? 3 : scenario.retentionSeconds == nil ? 1 : 2)
     for number in stride(from: 2, through: count, by: 1) {
       let hosts = number == 2 ? target.ids.prefix(scenario.movingHosts ?? 4) : target.ids.suffix(4)
@@ -132,7 +132,8 @@ struct FeatureLoad {
   private static func moveHosts(
     _ count: Int, of path: String, _ target: DrillTarget, _ threads: ThreadGroup
   ) {
-    var (attempt, step) = (0, 0)
+    var attempt = 0
+    var step = 0
     while count < target.ids.count, threads.wait(until: SystemClock.nanoseconds + 500_000_000) {
       attempt += 1
       let client = target.operatorClient(attempt % target.ids.count, .probe(milliseconds: 2_000))

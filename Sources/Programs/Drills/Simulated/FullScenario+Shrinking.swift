@@ -9,7 +9,9 @@ extension FullScenario {
   ///
   /// `firstFailing` returns the index of the first of some candidates that fails as this one does.
   package func shrunk(firstFailing: ([FullScenario]) throws -> Int?) rethrows -> FullScenario {
-    var (best, blockSize, tried) = (self, max(1, statements.count / 2), Set<String>())
+    var best = self
+    var blockSize = max(1, statements.count / 2)
+    var tried = Set<String>()
     while blockSize > 0 {
       let candidates = Array(
         best.candidates(blockSize: blockSize).filter { !tried.contains($0.text) }.prefix(

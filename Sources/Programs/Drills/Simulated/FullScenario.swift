@@ -12,7 +12,8 @@ package struct FullScenario: Sendable {
 
   /// Takes a file, with its `chaos` spelled out so that single faults can be removed.
   package init(_ file: ScenarioFile, seed: UInt64) {
-    (name, self.seed) = (file.path, seed)
+    name = file.path
+    self.seed = seed
     statements = file.text.split(whereSeparator: \.isNewline).map {
       $0.prefix { $0 != "#" }.split(whereSeparator: \.isWhitespace).joined(separator: " ")
     }.filter { !$0.isEmpty && !$0.hasPrefix("chaos") && !$0.hasPrefix("seed") }
@@ -24,16 +25,16 @@ package struct FullScenario: Sendable {
 
   /// Takes all procedures of `drill operations`.
   package init(_ plan: OperationsPlan) {
-    (name, seed, statements) = (
-      OperationsPlan.name, plan.seed, OperationsDrill.statements(of: plan)
-    )
+    name = OperationsPlan.name
+    seed = plan.seed
+    statements = OperationsDrill.statements(of: plan)
   }
 
   /// Generates a scenario.
   package init(seed: UInt64) {
-    (name, self.seed, statements) = (
-      ScenarioGenerator.name, seed, FullScenarioGenerator.statements(seed: seed)
-    )
+    name = ScenarioGenerator.name
+    self.seed = seed
+    statements = FullScenarioGenerator.statements(seed: seed)
   }
 
   package var text: String { (["seed \(seed)"] + statements).map { $0 + "\n" }.joined() }

@@ -49,7 +49,8 @@ extension OperationsDrill {
       seed: seed, nodes: scenario.nodeCount, episodes: OperationsPlan.episodesMax)
     let rosters = [OperationsPlan.Roster(founders: plan.founderCount)] + plan.episodes.map(\.roster)
     let isEncrypted = scenario.full.features.contains(.encrypted)
-    var (roster, remaining) = (rosters.first, Self.named.dropFirst())
+    var roster = rosters.first
+    var remaining = Self.named.dropFirst()
     let procedures = try scenario.full.procedures.map { name -> Procedure in
       if let number = Int(name), (1..<rosters.count).contains(number), roster == rosters[number - 1]
       {
@@ -57,7 +58,8 @@ extension OperationsDrill {
         return .planned(plan.episodes[number - 1])
       }
       if name == Self.named[0].key, isEncrypted, roster != nil { return Self.named[0].value }
-      (roster, remaining) = (nil, remaining.drop { $0.key != name })
+      roster = nil
+      remaining = remaining.drop { $0.key != name }
       guard let entry = remaining.popFirst() else {
         throw UsageError("'procedure \(name)' \(Self.requirement(of: name))")
       }

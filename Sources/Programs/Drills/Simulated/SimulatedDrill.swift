@@ -48,7 +48,8 @@ package enum SimulatedDrill {
 
   /// The standard streams of the calling simulated process.
   private static var console: Console {
-    let (output, errors) = (ByteStream(1, name: "output"), ByteStream(2, name: "errors"))
+    let output = ByteStream(1, name: "output")
+    let errors = ByteStream(2, name: "errors")
     // These writes cannot fail.
     return Console(output: ResultStream { (try? output.write(Array($0.utf8))) == nil ? 1 : 0 }) {
       try? errors.write(Array($0.utf8))

@@ -34,7 +34,9 @@ final class SimulatedHosts {
   private var end = UInt64.max
 
   init(_ scenario: Scenario, seed: UInt64, _ kernel: VirtualKernel, _ context: DrillContext) {
-    (self.scenario, self.kernel, self.context) = (scenario, kernel, context)
+    self.scenario = scenario
+    self.kernel = kernel
+    self.context = context
     machines = (1...scenario.nodeCount).map { kernel.machine("\(context.directory)/node-\($0)") }
     kernel.duplicateMillionths = scenario.network.duplicateMillionths
     var random = Xoshiro256(seed: seed, purpose: "clocks")
@@ -68,7 +70,8 @@ final class SimulatedHosts {
 
   /// Starts the fault phase.
   func begin(_ injector: FaultInjector, after: @escaping Scheduling) {
-    (self.after, end) = (after, SystemClock.nanoseconds + scenario.duration.nanoseconds)
+    self.after = after
+    end = SystemClock.nanoseconds + scenario.duration.nanoseconds
     for machine in machines { machine.crashPointMillionths = scenario.crashPointMillionths }
     injector.onStart = { [unowned self] node in
       machines[node].hasFailed = machines[node].freeBytes != nil
@@ -153,8 +156,10 @@ final class SimulatedHosts {
   func repair(_ injector: FaultInjector) throws {
     try supervise(injector)
     for machine in machines {
-      (machine.freeBytes, machine.slowdowns) = (nil, [])
-      (machine.failsNextSync, machine.crashPointMillionths) = (false, 0)
+      machine.freeBytes = nil
+      machine.slowdowns = []
+      machine.failsNextSync = false
+      machine.crashPointMillionths = 0
     }
     for (node, machine) in machines.enumerated()
     where machine.hasFailed || corrupt.union(needsRestart).contains(node) {
