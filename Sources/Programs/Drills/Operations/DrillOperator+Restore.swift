@@ -112,7 +112,7 @@ extension DrillOperator {
     }
     let count = try retry("the question to settle") {
       let outcome = try client.get("\(question)/consensus")
-      guard outcome["settled"]?.bool == true else { throw WorkFailure("it is not settled") }
+      guard outcome["settled"] == .bool(true) else { throw WorkFailure("it is not settled") }
       return outcome["answersCounted"]?.integer
     }
     guard count == 1 else { throw WorkFailure("a hidden answer does not count after the restore") }

@@ -64,10 +64,14 @@ extension DrillOperator {
       script, Array("#!/bin/sh\nexec cp \"$1\" \(ShellText.quoted(offSite.directory))\n".utf8),
       mode: 0o700)
     context.kernel?.programs[script] = { [directory = offSite.directory] paths in
-      // The node reports the exit status.
-      (try? Files.replace(
-        "\(directory)/\(Files.name(of: paths[0]))", with: Files.read(paths[0], limit: .max))) == nil
-        ? 1 : 0
+      do {
+        let archive = try Files.read(paths[0], limit: .max)
+        try Files.replace("\(directory)/\(Files.name(of: paths[0]))", with: archive)
+        return 0
+      } catch {
+        // The node reports the exit status.
+        return 1
+      }
     }
     var settings = original
     settings.isReadOnly = true
@@ -109,9 +113,11 @@ extension DrillOperator {
     let mount = [
       "-rm", "sh", "-c", #"mount -t tmpfs -o size=512m,mode=700 none "$0" && exec "$@""#,
     ]
+    // A host without the program cannot run the procedure either.
     let probe = try? context.execute(mount + [context.directory, "true"], program: "unshare")
-    guard probe?.isSuccess == true else {
-      return skippedProcedures.append("full disk: this host does not permit `unshare -rm`")
+    guard let probe, probe.isSuccess else {
+      skippedProcedures.append("full disk: this host does not permit `unshare -rm`")
+      return
     }
     try stop(node)
     try loseDisk(of: node)
@@ -216,10 +222,10 @@ extension DrillOperator {
     }
     try retry("three voters") {
       let members = try client(of: voters[0]).get("/v1/members")["members"]?.array ?? []
-      guard
-        Set(members.filter { $0["votes"]?.bool == true }.map { $0["node"]?.string })
-          == Set(voters.map { self[$0].id })
-      else { throw WorkFailure("the roles are changing") }
+      let votingIDs = members.filter { $0["votes"] == .bool(true) }.map { $0["node"]?.string }
+      guard Set(votingIDs) == Set(voters.map { self[$0].id }) else {
+        throw WorkFailure("the roles are changing")
+      }
     }
     try take(.loseHost(voters[2]))
     try writeAtQuorum()

@@ -75,7 +75,9 @@ extension DrillOperator {
     }
     try Files.replace("\(directory).json", with: signedGenesis(at: host).json)
     try asOperator("swarm", "terminate", SignedSwarm.name, "--force")
-    for node in exchange(&signedHosts, with: []) { try purgeSignedSwarm(at: node) }
+    let formerHosts = signedHosts
+    signedHosts = []
+    for node in formerHosts { try purgeSignedSwarm(at: node) }
   }
 
   private func purgeSignedSwarm(at node: Int) throws {

@@ -84,9 +84,8 @@ extension DrillOperator {
   /// Recovers the swarms that a lost host has left without a validator quorum.
   func recoverSwarms(stalledBy node: Int) throws {
     for swarm in standingSwarms.map(\.swarm) {
-      guard case let hosts = try hosts(of: swarm), hosts.contains(node), hosts.count < 4 else {
-        continue
-      }
+      let hosts = try hosts(of: swarm)
+      guard hosts.contains(node), hosts.count < 4 else { continue }
       try waitForEndOfFault()
       let survivors = hosts.filter { $0 != node }.map { self[$0].dir }
       try asOperator("swarm", "terminate", swarm.name, "--force")

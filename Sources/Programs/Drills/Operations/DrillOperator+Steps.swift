@@ -110,10 +110,10 @@ extension DrillOperator {
     _ = try callAnyMember("the change of validators") { client in
       let reader = reader ?? client
       let validators = try reader.get("/v1/ledger/validators")["validators"]?.array ?? []
-      guard
-        Set(validators.compactMap { $0["node"]?.string }) != targetSet
-          || validators.contains(where: { $0["status"]?.string != "active" })
-      else { return }
+      let isInForce =
+        Set(validators.compactMap { $0["node"]?.string }) == targetSet
+        && validators.allSatisfy { $0["status"]?.string == "active" }
+      if isInForce { return }
       if SystemClock.milliseconds > consent.atMilliseconds + 1_000 {
         for node in current where !lostNodes.contains(node) {
           do {

@@ -42,8 +42,8 @@ extension DrillOperator {
       try cluster.start([victim + 1])
     }
     try callAnyMember("the end of a change of hosts") { client in
-      guard
-        try client.get(path)["hosts"]?.array?.allSatisfy({ $0["state"] == "active" }) == true
+      guard let hosts = try client.get(path)["hosts"]?.array,
+        hosts.allSatisfy({ $0["state"] == "active" })
       else { throw WorkFailure(try client.text("\(path)/health")) }
     }
   }

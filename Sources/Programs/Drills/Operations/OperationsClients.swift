@@ -55,7 +55,8 @@ struct OperationsClients: Sendable {
     var iteration = start
     while !isCancelled() {
       let kind = kinds[iteration % kinds.count]
-      if case let members = members.value, !members.isEmpty {
+      let members = members.value
+      if !members.isEmpty {
         let member = members[Entropy.number(in: members.indices)]
         let level = kind.levels[Entropy.number(in: kind.levels.indices)]
         do {
@@ -76,9 +77,10 @@ struct OperationsClients: Sendable {
     guard let refusal = error as? APIRefusal else {
       return error is Interruption || error is HTTPClientError
     }
+    let isInjectedSyncFailure = maySyncsFail && refusal.kind == "storage-failed"
     return Self.explainedStatuses.contains(refusal.status)
       || refusal.detail.contains(ScenarioLog.diskFullText)
-      || maySyncsFail && refusal.kind == "storage-failed"
+      || isInjectedSyncFailure
   }
 
   // MARK: Checks

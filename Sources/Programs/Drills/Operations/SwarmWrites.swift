@@ -48,7 +48,8 @@ struct SwarmWrites: Sendable {
       ["text": .string(text), "minimumAnswers": .number(1), "closeAfterAnswers": .number(1)]
     ).id(of: "questions")
     // A pass must end the question as an answer does, or it would never expire.
-    let answer: JSONValue = id.last?.isLetter == true ? ["pass": .bool(true)] : ["value": "yes"]
+    let passes = id.last?.isLetter ?? false
+    let answer: JSONValue = passes ? ["pass": .bool(true)] : ["value": "yes"]
     _ = try client.post("/v1/questions/\(id)/answers?consistency=\(level)", answer)
     expiringIDs.update { $0.append(id) }
   }

@@ -46,7 +46,7 @@ extension WriteKind {
     var agent = AgentRegistration("reader", "Reads in a drill")
     agent.isReadOnly = true
     try session.send("POST", "/v1/agents/register", agent.body)
-    session.expect("/v1/agents/me", as: agent.token) { $0["readOnly"]?.bool == true }
+    session.expect("/v1/agents/me", as: agent.token) { $0["readOnly"] == .bool(true) }
   }
 
   private static let replacedKey = WriteKind(name: "a replaced key") { session in

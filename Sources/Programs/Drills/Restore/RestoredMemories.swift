@@ -79,7 +79,8 @@ struct RestoredMemories {
       guard let text = expected.values.max() else { continue }
       let reply = try client.post(
         "/v1/memories/recall", ["query": .string(text), "spaces": .strings([space])])
-      if reply["memories"]?.array?.contains(where: { $0["text"]?.string == text }) != true {
+      let recalled = reply["memories"]?.array ?? []
+      if !recalled.contains(where: { $0["text"]?.string == text }) {
         faults.append("does not recall '\(text)' in \(space)")
       }
     }

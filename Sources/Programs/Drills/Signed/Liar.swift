@@ -30,7 +30,7 @@ struct Liar {
     var other = swarm.admin.genesis
     other.name = "other"
     try relay([swarm.sign(.ask(question), by: swarm.asker)])
-    let forgeries = try swarm.inventions(about: question).flatMap { operation in
+    let forgeries = try swarm.unsignedOperations(about: question).flatMap { operation in
       guard case .signed(let author, let count) = operation.signingRule, operation.validate() == nil
       else { preconditionFailure("\(operation) would be invalid even with its signature") }
       let key = (authors.first { $0.agent == author } ?? swarm.admin).signer
@@ -107,10 +107,10 @@ struct Liar {
     var task = try swarm.retry("the ranking") {
       guard
         case .bytes(let bytes) = try swarm.row(
-          PanelTables.open, Hexadecimal.text(request.id.bytes), at: $0)[1],
-        case let task = TaskContent(of: agent.agent, in: try Consultation(decoding: bytes)),
-        task.phase == .ranking
+          PanelTables.open, Hexadecimal.text(request.id.bytes), at: $0)[1]
       else { throw WorkFailure("it has not begun") }
+      let task = TaskContent(of: agent.agent, in: try Consultation(decoding: bytes))
+      guard task.phase == .ranking else { throw WorkFailure("it has not begun") }
       return task
     }
     task.candidates.reverse()
@@ -130,8 +130,8 @@ struct Liar {
     let asker = swarm.asker
     let panel = try swarm.panel()
     let majority = kind == .question ? 4 : 3
-    let schedules = (0..<1 << swarm.agents.count).map { subset in
-      swarm.agents.enumerated().filter { subset >> $0.offset & 1 == 1 }.map {
+    let schedules = (0..<(1 << swarm.agents.count)).map { subset in
+      swarm.agents.enumerated().filter { (subset >> $0.offset) & 1 == 1 }.map {
         (agent: $1, value: $0 < majority ? "yes" : "no")
       }
     }
@@ -158,7 +158,8 @@ struct Liar {
     let stored = { kind == .question ? $0 : SignedSwarm.text($0).digest.hexadecimal }
     for (verdict, votes) in zip(verdicts, schedules) {
       let support = votes.count { stored($0.value) == verdict.answer }
-      guard verdict.supporters <= support, !verdict.isConclusive || support == majority else {
+      let isWronglyConclusive = verdict.isConclusive && support != majority
+      guard verdict.supporters <= support, !isWronglyConclusive else {
         throw WorkFailure("the answers \(votes.map(\.value)) got \(verdict)")
       }
     }
@@ -188,7 +189,8 @@ struct Liar {
     for (method, path, body) in commands {
       let client = APIClient(endpoints: [node.api], token: operatorToken)
       let key = APIClient.freshKey()
-      _ = try swarm.retry("\(method) \(path)") { _ in try client.send(method, path, body, key: key)
+      _ = try swarm.retry("\(method) \(path)") { _ in
+        try client.send(method, path, body, key: key)
       }
       // The hosts get time to obey, since the next command would supersede this one.
       SystemClock.pause(milliseconds: 1_000)

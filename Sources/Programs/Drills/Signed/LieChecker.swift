@@ -44,7 +44,7 @@ struct LieChecker: Sendable {
     swarm = try SignedSwarm(on: nodes, of: injector.cluster, context)
     swarm.nodes = honest.map { injector.target.urls[$0] }
     swarm.timeoutMilliseconds += Int(scenario.duration.nanoseconds / 1_000_000)
-    swarm.threads.start { [self] in tellLies() }
+    swarm.threads.start { [self] in runQueuedLies() }
     for kind in [FinalVerdict.Kind.question, .consultation] {
       swarm.threads.start { [self] in attempt(.silent) { try keepDeciding(kind) } }
     }
@@ -87,9 +87,8 @@ struct LieChecker: Sendable {
     }
     let result = state.value
     return Self.invariants.compactMap { lie, text, unit in
-      (result.failures[lie] ?? result.counts[lie].map { "\($0) \(unit)" }).map {
-        .init(text, actual: $0, isMet: result.failures[lie] == nil)
-      }
+      if let failure = result.failures[lie] { return .init(text, actual: failure, isMet: false) }
+      return result.counts[lie].map { .init(text, actual: "\($0) \(unit)", isMet: true) }
     }
   }
 
@@ -102,10 +101,16 @@ struct LieChecker: Sendable {
     } catch { state.update { $0.failures[lie] = "\(error)" } }
   }
 
-  private func tellLies() {
-    while state.wait({ $0.queue.isEmpty ? ($0.isEnding ? false : nil) : true }),
-      !swarm.threads.isCancelled
-    {
+  /// Waits until a lie is queued; false if the run ends without one.
+  private func waitForLie() -> Bool {
+    state.wait { state in
+      if !state.queue.isEmpty { return true }
+      return state.isEnding ? false : nil
+    }
+  }
+
+  private func runQueuedLies() {
+    while waitForLie(), !swarm.threads.isCancelled {
       let (lie, node) = state.update { $0.queue.removeFirst() }
       let liar = Liar(node: nodes[node], swarm: swarm)
       attempt(lie) {
@@ -143,7 +148,7 @@ struct LieChecker: Sendable {
       for block in page["blocks"]?.array ?? [] {
         let height = block["height"]?.integer ?? 0
         let hash = block["hash"] ?? .null
-        guard state.read({ $0.blockHashes[height] ?? hash }) == hash else {
+        if let knownHash = state.read({ $0.blockHashes[height] }), knownHash != hash {
           throw WorkFailure("\(node) has a second block at height \(height)")
         }
         state.update { $0.blockHashes[height] = hash }

@@ -99,7 +99,7 @@ extension SignedSwarm {
   }
 
   /// Returns a valid operation of each kind that needs a signature, none of which was signed.
-  func inventions(about open: QuestionPosting) throws -> [SwarmOperation] {
+  func unsignedOperations(about open: QuestionPosting) throws -> [SwarmOperation] {
     let panel = try panel()
     let posting = answer("forged", to: open, by: agents[0])
     let request = request(to: panel)

@@ -94,9 +94,11 @@ struct SignedSwarm: Sendable {
   ) throws -> JSONValue {
     let key = APIClient.freshKey()
     return try retry("\(method) \(path)") {
-      do { return try client($0, as: author).send(method, path, body, key: key) } catch let refusal
-        as APIRefusal where mayBeLate && refusal.status == 409
-      { return .null }
+      do {
+        return try client($0, as: author).send(method, path, body, key: key)
+      } catch let refusal as APIRefusal where mayBeLate && refusal.status == 409 {
+        return .null
+      }
     }
   }
 
@@ -110,19 +112,20 @@ struct SignedSwarm: Sendable {
     ])
     let id = try send("POST", "/v1/\(kind)s", body, as: asker).id(of: "the \(kind)")
     let path = "/v1/\(kind)s/\(id)"
+    let answerMethod = isQuestion ? "POST" : "PUT"
+    let answerPath = isQuestion ? "\(path)/answers" : "\(path)/steps/0"
     for agent in agents {
       record(id, "\(agent.agent)", "yes")
-      try send(
-        isQuestion ? "POST" : "PUT", path + (isQuestion ? "/answers" : "/steps/0"),
-        ["value": "yes"], as: agent, mayBeLate: true)
+      try send(answerMethod, answerPath, ["value": "yes"], as: agent, mayBeLate: true)
     }
     let verdict = try awaitVerdict(on: QuestionID(text: id)?.bytes ?? [])
     try retry("the outcome of \(path)") {
       let view = try client($0, as: asker).get(
         path + (isQuestion ? "/consensus?consistency=final" : ""))
-      guard view["conclusive"]?.bool == true,
-        (isQuestion ? view["winner"] : view["answer"]?["value"]) == "yes"
-      else { throw WorkFailure("unanimous agents got \(verdict)") }
+      let winner = isQuestion ? view["winner"] : view["answer"]?["value"]
+      guard view["conclusive"] == .bool(true), winner == "yes" else {
+        throw WorkFailure("unanimous agents got \(verdict)")
+      }
     }
   }
 
