@@ -166,7 +166,8 @@ struct FlipDrill: Drill {
     console.error("flipped byte \(target.offset) of \(file.name) of node \(victim)")
     // Reading can fail while the repair log is being replaced; the next poll retries.
     let isDetected = try signals.wait(milliseconds: timeout) {
-      (try? repairLog.history().count) ?? oldCount > oldCount
+      guard let history = try? repairLog.history() else { return false }
+      return history.count > oldCount
     }
     guard isDetected else { return flip }
     flip.detectedMilliseconds = SystemClock.milliseconds - start

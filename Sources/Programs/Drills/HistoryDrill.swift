@@ -111,7 +111,10 @@ struct HistoryDrill: Drill {
     }
     try wait("the others to delete what node \(index) missed") {
       others.allSatisfy { other in
-        (Lane.all(at: other) ?? []).contains { laneHeads[$0.name] ?? .max < $0.base }
+        (Lane.all(at: other) ?? []).contains { lane in
+          guard let head = laneHeads[lane.name] else { return false }
+          return head < lane.base
+        }
       }
     }
     let restartedAt = SystemClock.milliseconds

@@ -136,7 +136,10 @@ struct JoinDrill: Drill {
     try context.signals.wait(
       for: "the nodes to write their snapshots", milliseconds: Self.timeoutMilliseconds
     ) {
-      probes.allSatisfy { FinalityView(querying: $0)?.isWritingSnapshot == false }
+      probes.allSatisfy { probe in
+        guard let view = FinalityView(querying: probe) else { return false }
+        return !view.isWritingSnapshot
+      }
     }
     verdict.add("nodes", .number(nodes), "# nodes, ")
     verdict.add("operations", .number(try inspection.state(0).operations), "# operations final ")

@@ -17,7 +17,9 @@ final class ThreadGroup: Sendable {
 
   /// Waits until an instant of `SystemClock.nanoseconds`; false if the group is cancelled first.
   func wait(until instant: UInt64) -> Bool {
-    while !isCancelled, case let now = SystemClock.nanoseconds, now < instant {
+    while !isCancelled {
+      let now = SystemClock.nanoseconds
+      if now >= instant { break }
       SystemClock.pause(milliseconds: Int(min((instant - now) / 1_000_000 + 1, 50)))
     }
     return !isCancelled

@@ -59,7 +59,7 @@ final class CommandClient {
     let outcome = selector.send(
       request(operation, keys[keyIndex], timeout: timeout), nodeTimeoutMilliseconds: timeout,
       &random
-    ) { $0 == 503 || $0 == 504 && !usesShortTimeout }
+    ) { status in status == 503 || (status == 504 && !usesShortTimeout) }
     let result: HistoryResult =
       switch outcome {
       case .response(let response): self.result(of: response, operation)

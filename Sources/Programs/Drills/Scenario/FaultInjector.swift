@@ -99,7 +99,8 @@ final class FaultInjector {
     var leader: (node: Int, term: Int64)?
     for index in serving {
       guard let view = ControlView(querying: probes[index]), view.role == "leader" else { continue }
-      if leader.map({ view.term > $0.term }) ?? true { leader = (index, view.term) }
+      if let leader, leader.term >= view.term { continue }
+      leader = (index, view.term)
     }
     return leader?.node
   }

@@ -14,6 +14,14 @@ final class QuestionClients: Sendable {
     var record: QuestionRecord
   }
 
+  /// A question's state on one node.
+  private enum Status {
+    /// The node is down, or lacks the question.
+    case unavailable
+    case unsettled
+    case settled
+  }
+
   /// The maximum number of concurrently open questions; each has a thread.
   private static let concurrencyMax: UInt64 = 256
 
@@ -52,12 +60,14 @@ final class QuestionClients: Sendable {
     let end = SystemClock.milliseconds + DrillCheck.timeoutMilliseconds
     for (index, question) in questions.value.enumerated() {
       // It was asked at `local`.
-      if question.askedAt < lastDataLoss, readers.allSatisfy({ read(index, by: $0) == nil }) {
+      if question.askedAt < lastDataLoss,
+        readers.allSatisfy({ read(index, by: $0) == .unavailable })
+      {
         continue
       }
       for (node, reader) in zip(nodes, readers) {
         let isSettled = try signals.wait(milliseconds: end - SystemClock.milliseconds) {
-          read(index, by: reader) == true
+          read(index, by: reader) == .settled
         }
         if !isSettled {
           recordViolation("question \(question.id) is not settled on node \(node + 1)")
@@ -73,7 +83,7 @@ final class QuestionClients: Sendable {
         questions.update {
           $0[index].record.answers[agent].isWritten = true
           $0[index].record.answers[agent].isCounted =
-            answer["counted"]?.bool == true && answer["refused"]?.bool != true
+            answer["counted"] == .bool(true) && answer["refused"] != .bool(true)
         }
       }
     }
@@ -160,31 +170,31 @@ final class QuestionClients: Sendable {
       let now = SystemClock.nanoseconds
       for index in snapshot.indices
       where snapshot[index].record.settlement == nil && snapshot[index].record.deadline < now {
-        if read(index, by: reader, recordsTentative: false) == false || threads.isCancelled {
+        if read(index, by: reader, recordsTentative: false) == .unsettled || threads.isCancelled {
           break
         }
       }
     }
   }
 
-  /// Records a node's outcome. Returns whether it is settled, or `nil` if the node has none.
+  /// Records a node's outcome, if it has one.
   @discardableResult
-  private func read(_ index: Int, by reader: APIClient, recordsTentative: Bool = true) -> Bool? {
+  private func read(_ index: Int, by reader: APIClient, recordsTentative: Bool = true) -> Status {
     let id = questions.read { $0[index].id }
     // A node that is down or lacks the question shows no outcome.
-    guard let reply = try? reader.get("/v1/questions/\(id)/consensus") else { return nil }
+    guard let reply = try? reader.get("/v1/questions/\(id)/consensus") else { return .unavailable }
     let outcome =
       reply["phase"] == "CONSENSUS" ? reply["winner"]?.string ?? "" : QuestionRecord.noWinner
-    guard reply["settled"]?.bool == true else {
+    guard reply["settled"] == .bool(true) else {
       guard recordsTentative, reply["phase"] == "CONSENSUS" || reply["phase"] == "CLOSED" else {
-        return false
+        return .unsettled
       }
       questions.update {
         if !$0[index].record.tentativeOutcomes.contains(outcome) {
           $0[index].record.tentativeOutcomes.append(outcome)
         }
       }
-      return false
+      return .unsettled
     }
     let settlement = questions.update {
       let settlement =
@@ -195,7 +205,7 @@ final class QuestionClients: Sendable {
     if settlement != outcome {
       recordViolation("question \(id) settled as both '\(settlement)' and '\(outcome)'")
     }
-    return true
+    return .settled
   }
 
   private func recordViolation(_ text: String) { clients.log.update { $0.unexpected.append(text) } }

@@ -98,7 +98,9 @@ struct ScenarioChecker {
   // MARK: Lanes
 
   private func mustSurvive(_ write: ScenarioLog.LaneWrite) -> Bool {
-    write.tier != .local || write.call > write.node.flatMap { injector.dataLosses[$0] } ?? 0
+    guard write.tier == .local else { return true }
+    let lastDataLoss = write.node.flatMap { injector.dataLosses[$0] } ?? 0
+    return write.call > lastDataLoss
   }
 
   /// Returns the acknowledged writes that some node lacks. Nodes are queried in parallel.
@@ -187,7 +189,8 @@ struct ScenarioChecker {
       default: false
       }
     }
-    return injector.remote != nil || injector.ids.count < 10 && !changesRoles
+    let usesScratchSwarm = injector.remote != nil
+    return usesScratchSwarm || (injector.ids.count < 10 && !changesRoles)
   }
 
   private func checkExpectations(

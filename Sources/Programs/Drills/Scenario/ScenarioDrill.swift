@@ -184,15 +184,22 @@ final class ScenarioDrill {
     case .start(let node): try injector.start(node)
     case .resume(let node): try injector.resume(node)
     case .release(let from, let to): injector.release(from: from, to: to)
-    case .fault(let fault):
-      if try hosts?.inject(fault, injector) != true {
-        do { try inject(fault, dueAt: due, injector) } catch
-          where hosts?.skip(fault, after: error, injector) == true
-        {}
-      }
+    case .fault(let fault): try injectOrSkip(fault, dueAt: due, injector)
     }
     monitor.updateNodes(from: injector)
     monitor.resetAgreement()
+  }
+
+  /// Only simulated hosts inject faults themselves, and skip those that earlier ones prevent.
+  private func injectOrSkip(_ fault: Fault, dueAt due: UInt64, _ injector: FaultInjector) throws {
+    guard let hosts else { return try inject(fault, dueAt: due, injector) }
+    if try hosts.inject(fault, injector) { return }
+    do {
+      try inject(fault, dueAt: due, injector)
+    } catch {
+      guard hosts.maySkip(fault, injector) else { throw error }
+      hosts.recordSkip(of: fault, reason: "\(error)")
+    }
   }
 
   private func inject(_ fault: Fault, dueAt due: UInt64, _ injector: FaultInjector) throws {

@@ -65,7 +65,9 @@ struct ScenarioLog: Sendable {
       let json = try? JSONValue.parse(response.body)
       let reached = json?["consistency"]?["reached"]?.string
       let operations = json?["operations"]?.array?.compactMap(\.string) ?? []
-      if reached == tier.rawValue || tier == .local && reached != nil, !operations.isEmpty {
+      // Every level includes `local`.
+      let hasReachedTier = tier == .local ? reached != nil : reached == tier.rawValue
+      if hasReachedTier, !operations.isEmpty {
         let question = json?["deadline"] == nil ? nil : json?["id"]?.string
         acknowledged.append(
           LaneWrite(
@@ -75,7 +77,7 @@ struct ScenarioLog: Sendable {
       }
     case 421, 503: return (.refused, nil)
     case 500 where text.contains(Self.diskFullText): return (.refused, nil)
-    case 401, 404: if node.map(emptied.contains) == true { return (.refused, nil) }
+    case 401, 404: if let node, emptied.contains(node) { return (.refused, nil) }
     case 504: return (.unknown, nil)
     case 409 where text.contains("record-full"): return (.refused, nil)
     // open set: HTTP statuses

@@ -112,7 +112,10 @@ struct FeatureLoad {
   private mutating func createSwarms() throws {
     let hasQueue = scenario.full.features.contains(.queue)
     let admin = target.operatorClient(0, .faultTolerant)
-    let count = max(scenario.swarmCount, hasQueue ? 3 : scenario.retentionSeconds == nil ? 1 : 2)
+    // Retention runs in a swarm other than `main`, and a queue between two such swarms.
+    var count = max(scenario.swarmCount, 1)
+    if scenario.retentionSeconds != nil { count = max(count, 2) }
+    if hasQueue { count = max(count, 3) }
     for number in stride(from: 2, through: count, by: 1) {
       let hosts = number == 2 ? target.ids.prefix(scenario.movingHosts ?? 4) : target.ids.suffix(4)
       var writes = SwarmWrites(

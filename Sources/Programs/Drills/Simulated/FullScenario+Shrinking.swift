@@ -34,11 +34,11 @@ extension FullScenario {
       }
     }
     // An invalid candidate is not run.
-    if let scenario = try? validate(), let last = scenario.steps.last,
-      case let seconds = last.at.nanoseconds / 1_000_000_000 + 3,
-      .seconds(seconds) < scenario.duration
-    {
-      lists.append(statements.map { $0.hasPrefix("duration") ? "duration \(seconds)s" : $0 })
+    if let scenario = try? validate(), let last = scenario.steps.last {
+      let seconds = last.at.nanoseconds / 1_000_000_000 + 3
+      if .seconds(seconds) < scenario.duration {
+        lists.append(statements.map { $0.hasPrefix("duration") ? "duration \(seconds)s" : $0 })
+      }
     }
     return lists.compactMap { list in
       var candidate = self

@@ -95,9 +95,12 @@ final class SimulatedHosts {
   /// Injects or skips a fault; false leaves it to the drill.
   func inject(_ fault: Fault, _ injector: FaultInjector) throws -> Bool {
     context.console.error("fault: \(fault.label)")
-    guard isSurvivable(fault, injector) else {
-      skippedFaults.append("\(fault.label): another node had not recovered its data yet")
-      return true
+    if let victim = victim(of: fault, injector) {
+      guard canLoseData(of: victim, injector) else {
+        recordSkip(of: fault, reason: "another node had not recovered its data yet")
+        return true
+      }
+      lastVictim = victim
     }
     switch fault {
     case .hardware(let kind, let nodes): try inject(kind, nodes, injector)
@@ -129,16 +132,19 @@ final class SimulatedHosts {
     return true
   }
 
-  /// Records an action that earlier ones have kept from happening; false if it must not fail.
-  func skip(_ fault: Fault, after error: any Error, _ injector: FaultInjector) -> Bool {
+  /// Whether earlier actions can explain that this one has failed.
+  func maySkip(_ fault: Fault, _ injector: FaultInjector) -> Bool {
     guard injector.events.count > 1 || injector.events.contains(where: \.isDisruptive) else {
       return false
     }
     switch fault {
     case .start, .crash, .crashFor, .wipe, .remove: return false
-    default: skippedFaults.append("\(fault.label): \(error)")
+    default: return true
     }
-    return true
+  }
+
+  func recordSkip(of fault: Fault, reason: String) {
+    skippedFaults.append("\(fault.label): \(reason)")
   }
 
   /// Restarts the nodes that a fault has stopped, and throws if one has stopped without a fault.
@@ -218,25 +224,25 @@ final class SimulatedHosts {
     after(duration, injector.recordRecovery)
   }
 
-  /// The guarantees cover the loss of one node's data at a time.
-  private func isSurvivable(_ fault: Fault, _ injector: FaultInjector) -> Bool {
-    let victim: Int? =
-      switch fault {
-      case .wipe(let node, _), .rejoin(let node, _), .corrupt(let node): node
-      case .wipeLeader: injector.leader()
-      default: nil
-      }
-    guard let victim else { return true }
-    if let last = lastVictim, last != victim, !injector.removed.contains(last) {
-      // A node that does not respond has not recovered.
-      let health = try? injector.target.operatorClient(last, injector.target.polling).get("/ready")
-      guard let health,
-        (health["troubles"]?.array ?? []).allSatisfy({ $0["name"] == "network-disturbed" }),
-        pendingDamage.isEmpty
-      else { return false }
+  /// Returns the node that loses its data in a fault, if any.
+  private func victim(of fault: Fault, _ injector: FaultInjector) -> Int? {
+    switch fault {
+    case .wipe(let node, _), .rejoin(let node, _), .corrupt(let node): node
+    case .wipeLeader: injector.leader()
+    default: nil
     }
-    lastVictim = victim
-    return true
+  }
+
+  /// The guarantees cover the loss of one node's data at a time.
+  private func canLoseData(of victim: Int, _ injector: FaultInjector) -> Bool {
+    guard let lastVictim, lastVictim != victim, !injector.removed.contains(lastVictim) else {
+      return true
+    }
+    let client = injector.target.operatorClient(lastVictim, injector.target.polling)
+    // A node that does not respond has not recovered.
+    guard let health = try? client.get("/ready") else { return false }
+    let conditions = health["troubles"]?.array ?? []
+    return conditions.allSatisfy { $0["name"] == "network-disturbed" } && pendingDamage.isEmpty
   }
 
   private func recover(_ node: Int) throws {
