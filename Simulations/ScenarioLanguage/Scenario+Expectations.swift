@@ -37,10 +37,11 @@ extension Scenario {
       return results + [.init(text, actual: "never exercised: none was asked" + hint, isMet: false)]
     }
     let slowest = report.settleMaxNanoseconds
+    let limit = settleBound?.nanoseconds ?? .max
     return results + [
       .init(
         text, actual: "\(report.settled) of \(report.asked), within \(Self.text(slowest))",
-        isMet: report.settled == report.asked && slowest <= settleBound?.nanoseconds ?? .max)
+        isMet: report.settled == report.asked && slowest <= limit)
     ]
   }
 
@@ -52,7 +53,7 @@ extension Scenario {
     let text =
       "\(bound.tier.rawValue) writes pause for at most \(Self.text(bound.longest.nanoseconds))"
       + (bound.isPerNode ? " on every node" : "")
-    var worst = (pause: UInt64(0), index: "")
+    var worst = (pause: UInt64(0), location: "")
     for node in bound.isPerNode ? (0..<nodeCount).map(Optional.some) : [nil] {
       let matching = attempts.filter { node == nil || $0.node == node }
       let gaps = WriteGaps(of: bound.tier, in: matching, from: run.lowerBound, to: run.upperBound)
@@ -64,7 +65,7 @@ extension Scenario {
       if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, location) }
     }
     return .init(
-      text, actual: Self.text(worst.pause) + worst.index,
+      text, actual: Self.text(worst.pause) + worst.location,
       isMet: worst.pause <= bound.longest.nanoseconds)
   }
 

@@ -21,7 +21,7 @@ extension Scenario {
   }
 
   mutating func resolveVersion() throws(ScenarioError) {
-    guard !["protocol", "rules"].allSatisfy(statements.contains) else {
+    if statements.contains("protocol"), statements.contains("rules") {
       throw ScenarioError(0, "'protocol current' and 'rules' exclude each other")
     }
     guard !purges || memoriesPerSecond == 0 else {

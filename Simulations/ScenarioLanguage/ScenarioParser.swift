@@ -118,10 +118,15 @@ extension Scenario {
     guard interval >= .milliseconds(1), deadline >= .milliseconds(1) else {
       throw reader.error("the interval and the deadline of 'questions' must be at least 1ms")
     }
-    let isHidden = reader.accept("hidden")
-    questions = (
-      interval, deadline, isHidden ? .hidden : reader.accept("disputed") ? .disputed : .unanimous
-    )
+    let pattern: AnswerPattern =
+      if reader.accept("hidden") {
+        .hidden
+      } else if reader.accept("disputed") {
+        .disputed
+      } else {
+        .unanimous
+      }
+    questions = (interval, deadline, pattern)
   }
 
   private mutating func readNetwork(_ reader: inout WordReader) throws(ScenarioError) {

@@ -90,7 +90,7 @@ struct WordReader {
   }
 
   private func duration(of word: Substring, _ label: String) throws(ScenarioError) -> TimeSpan {
-    let digits = word.prefix { $0.isASCII && $0.isNumber || $0 == "." }
+    let digits = word.prefix { ($0.isASCII && $0.isNumber) || $0 == "." }
     let parts = digits.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
     let decimals = parts.count == 2 ? parts[1] : "0"
     guard let whole = UInt64(parts[0]), whole <= 1_000_000_000, (1...6).contains(decimals.count),

@@ -31,10 +31,13 @@ package struct MutantCase: Sendable, CustomStringConvertible {
     options.mutant = mutant
     for seed in seeds {
       let verdict =
-        file.map { Simulation.run($0, seed: seed, options: options) }
-        ?? (scenario == OperationsPlan.name
-          ? Simulation.run(OperationsPlan(seed: seed), options: options)
-          : Simulation.runMembership(seed: seed, options: options))
+        if let file {
+          Simulation.run(file, seed: seed, options: options)
+        } else if scenario == OperationsPlan.name {
+          Simulation.run(OperationsPlan(seed: seed), options: options)
+        } else {
+          Simulation.runMembership(seed: seed, options: options)
+        }
       if verdict.violation != nil { return verdict }
     }
     return nil

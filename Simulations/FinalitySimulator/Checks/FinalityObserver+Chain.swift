@@ -45,12 +45,12 @@ extension FinalityObserver {
     }
     for view in header.parentView..<header.view {
       let viewKey = ViewKey(epoch: header.epoch, view: view)
+      let certificates = certificatesByView[viewKey] ?? ViewCertificates()
+      let certifiesParent =
+        certificates.notarizedHash == header.parentHash
+        || certificates.finalizedHash == header.parentHash
       let isParent = view == header.parentView
-      let isJustified =
-        isParent
-        ? view == 0 || certificatesByView[viewKey]?.notarizedHash == header.parentHash
-          || certificatesByView[viewKey]?.finalizedHash == header.parentHash
-        : certificatesByView[viewKey]?.isNullified == true
+      let isJustified = isParent ? (view == 0 || certifiesParent) : certificates.isNullified
       if !isJustified {
         report(.justification, "the block of view \(header.view) skips view \(view)")
       }

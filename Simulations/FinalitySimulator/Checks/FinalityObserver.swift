@@ -169,7 +169,7 @@ package struct FinalityObserver: Sendable {
   private mutating func checkAbstention(from statement: Statement, of signer: NodeID) {
     let viewKey = ViewKey(epoch: statement.epoch, view: statement.view)
     guard let earlierVotes = votesBySigner[SignerKey(signer: signer, viewKey: viewKey)],
-      earlierVotes.lostJournals < lostJournals[signer] ?? 0
+      earlierVotes.lostJournals < lostJournals[signer, default: 0]
     else { return }
     report(.abstention, "\(signer.key.short) votes in view \(viewKey.view) before and after a wipe")
   }

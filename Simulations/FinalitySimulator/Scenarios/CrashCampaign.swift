@@ -55,7 +55,8 @@ package enum CrashCampaign<Engine: FinalityEngine> {
       row.violations = 1
       return row
     }
-    for journal in baseline.hosts where journal.isHonest && journal.index == host ?? journal.index {
+    for journal in baseline.hosts where journal.isHonest {
+      if let host, journal.index != host { continue }
       row.steps += journal.stepRecords.count
       for (step, records) in journal.stepRecords.enumerated() {
         for var plan in points(of: journal.index, step: step + 1, records: records) {

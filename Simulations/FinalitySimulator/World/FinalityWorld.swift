@@ -122,7 +122,9 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
         break
       }
     }
-    return finish(isReached: isReached || setup.quietFrom != nil && isTargetReached)
+    // A run with a quiet phase continues past its target, so it is judged only now.
+    if setup.quietFrom != nil { isReached = isTargetReached }
+    return finish(isReached: isReached)
   }
 
   private mutating func recordBaseline() {

@@ -19,7 +19,8 @@ package enum RevisionCheck {
     var highest: (revision: UInt64, record: Int)?
     for write in writes {
       while next < observations.count, observations[next].at < write.call {
-        if observations[next].revision > highest?.revision ?? 0 {
+        let highestRevision = highest?.revision ?? 0
+        if observations[next].revision > highestRevision {
           highest = (observations[next].revision, observations[next].record)
         }
         next += 1

@@ -35,7 +35,7 @@ package struct WriteAttempt: Equatable, Sendable {
   package init(tier: WriteTier, call: UInt64, returned: UInt64?, outcome: Outcome, node: Int? = nil)
   {
     precondition(returned != nil || outcome == .unknown, "\(outcome) without an instant")
-    precondition(returned ?? call >= call, "answered at \(returned ?? 0), called at \(call)")
+    if let returned { precondition(returned >= call, "answered at \(returned), called at \(call)") }
     self.tier = tier
     self.call = call
     self.returned = returned

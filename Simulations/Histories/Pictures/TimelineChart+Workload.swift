@@ -10,8 +10,9 @@ extension TimelineChart {
       let isBad = question.settlement == nil || question.refused.contains(where: \.isTimely)
       let isClean = !question.hasChanged && question.refused.isEmpty
       let delay = question.delay.map { "settled after \(Milliseconds.brief($0))" } ?? "not settled"
+      let style = if isBad { "fail" } else if isClean { "pass" } else { "undecided" }
       box(
-        isBad ? "fail" : isClean ? "pass" : "undecided", from: xPosition(question.deadline),
+        style, from: xPosition(question.deadline),
         to: xPosition(question.settlement?.at ?? timeline.end),
         y: top + number % Self.questionRows * 7,
         height: 5, radius: 2, tooltip: "\(delay); \(question.refused.count) answers refused")

@@ -35,8 +35,9 @@ enum Milliseconds {
       let hundredths = nanoseconds / 10_000_000 + (nanoseconds % 10_000_000 >= 5_000_000 ? 1 : 0)
       let remainder = hundredths % 100
       let seconds = hundredths / 100
-      return remainder == 0
-        ? "\(seconds) s" : "\(seconds).\(remainder < 10 ? "0" : "")\(remainder) s"
+      if remainder == 0 { return "\(seconds) s" }
+      let padding = remainder < 10 ? "0" : ""
+      return "\(seconds).\(padding)\(remainder) s"
     }
   }
 }

@@ -47,8 +47,11 @@ package struct Availability: Equatable, Sendable {
   /// Counts each attempt on the side that its node was on when it began.
   package init(_ attempts: [WriteAttempt], _ partitions: [PartitionInterval], nodeCount: Int) {
     if let healedAt = partitions.map(\.end).max() {
-      let successes = attempts.filter {
-        $0.outcome == .acknowledged && $0.returned ?? 0 >= healedAt
+      let successes = attempts.filter { attempt in
+        guard attempt.outcome == .acknowledged, let returned = attempt.returned else {
+          return false
+        }
+        return returned >= healedAt
       }
       let firstSuccesses = Set(attempts.map(\.tier)).map { tier in
         successes.filter { $0.tier == tier }.compactMap(\.returned).min()
@@ -61,7 +64,9 @@ package struct Availability: Equatable, Sendable {
       guard let node = attempt.node else { continue }
       let active = partitions.filter { $0.start <= attempt.call && attempt.call < $0.end }
       var isAcknowledged = attempt.outcome == .acknowledged
-      if let end = active.map(\.end).min(), isAcknowledged, attempt.returned ?? 0 > end {
+      if isAcknowledged, let end = active.map(\.end).min(), let returned = attempt.returned,
+        returned > end
+      {
         guard end - attempt.call > Self.blockedNanoseconds else { continue }
         isAcknowledged = false
       }

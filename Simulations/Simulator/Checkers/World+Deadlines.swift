@@ -33,17 +33,23 @@ extension World {
   /// Records that an answer was acknowledged at `quorum`, and whether the guarantees cover it.
   func recordQuorum(of operation: OperationID, answer: Int, to number: Int, at index: Int) {
     guard let deadline = questions.entries[number]?.deadlineMilliseconds,
-      time(at: index) ?? .max <= deadline,
-      nodes[index].disk.retained(operation.bundle)?.header.lastTime.milliseconds ?? 0 <= deadline,
+      let acknowledgedAt = time(at: index), acknowledgedAt <= deadline
+    else { return }
+    let stampedAt = nodes[index].disk.retained(operation.bundle)?.header.lastTime.milliseconds ?? 0
+    guard stampedAt <= deadline,
       let validators = nodes[index].withSwarm({ $0.finality?.engine.validators }) ?? nil
     else { return }
     questions.entries[number]?.record.answers[answer].isTimely = true
-    let witnesses = nodes.count {
-      validators.index(of: $0.id) != nil && $0.disk.retained(operation.bundle) != nil
-        && time(at: $0.index) ?? 0 <= deadline + 250
+    let witnesses = nodes.count { node in
+      guard validators.index(of: node.id) != nil, node.disk.retained(operation.bundle) != nil else {
+        return false
+      }
+      // A validator that is down has no clock, but still has the bundle.
+      guard let clock = time(at: node.index) else { return true }
+      return clock <= deadline + 250
     }
-    let hasWatermark =
-      nodes[index].chain?.ledger.activeVersions.current ?? 0 >= Tick.protocolVersion
+    let version = nodes[index].chain?.ledger.activeVersions.current ?? 0
+    let hasWatermark = version >= Tick.protocolVersion
     guard witnesses > validators.faultsTolerated, hasWatermark || options.mutant == .ignoreWatermark
     else { return }
     questions.entries[number]?.guaranteed.append((answer, index, nodes[index].incarnation))
@@ -73,7 +79,7 @@ extension World {
             + "at quorum before the deadline, but the question settled without it")
       }
       let required = tracked.guaranteed.filter {
-        !hidesAnswers || canReveal(at: $0.node, incarnation: $0.life)
+        !hidesAnswers || canReveal(at: $0.node, incarnation: $0.incarnation)
       }
       .map(\.answer)
       let counted = Int(chain.ledger.tables.question(question)?.answersCounted ?? 0)
@@ -96,16 +102,16 @@ extension World {
   /// Checks that a question has settled consistently with its answers, unless finality had a reason
   /// to be slow. A hidden answer of a dead node may take the whole reveal window.
   func checkSettledOnTime(_ number: Int, _ plan: PlannedQuestion) {
-    guard let record = questions.entries[number]?.record, !hidesAnswers,
-      questions.lastStall.map({ $0 + Self.recoveryTime < .origin + plan.at }) ?? true
-    else { return }
+    guard let record = questions.entries[number]?.record, !hidesAnswers else { return }
+    if let stall = questions.lastStall, stall + Self.recoveryTime >= .origin + plan.at { return }
     guard let outcome = record.settlement?.outcome else {
       guard isOverdue(number), latestLedger?.question(QuestionTracker.id(number))?.phase == .open
       else { return }
       return report(.deadlinesHold, nil, "question \(number + 1) is open after its deadline")
     }
     let isUnanimous = plan.answers.allSatisfy { $0.value == plan.answers[0].value }
-    if record.answers.allSatisfy(\.isTimely), isUnanimous == (outcome == QuestionRecord.noWinner) {
+    let hasWinner = outcome != QuestionRecord.noWinner
+    if record.answers.allSatisfy(\.isTimely), hasWinner != isUnanimous {
       report(
         .deadlinesHold, nil, "question \(number + 1) ended with \(outcome) despite its answers")
     }
@@ -119,10 +125,13 @@ extension World {
       $0.withSwarm { $0.finality?.engine.validators } ?? nil
     }.first
     let voterCount = nodes.count { node in
-      validators?.index(of: node.id) != nil && !removedNodes.contains(node.index)
-        && node.withSwarm { $0.finality?.engine.isRecovering } == false
+      guard validators?.index(of: node.id) != nil, !removedNodes.contains(node.index),
+        let isRecovering = node.withSwarm({ $0.finality?.engine.isRecovering }) ?? nil
+      else { return false }
+      return !isRecovering
     }
-    if voterCount < validators?.quorum ?? 1 || network.isDisturbed(at: now) || !byzantine.isEmpty
+    let quorum = validators?.quorum ?? 1
+    if voterCount < quorum || network.isDisturbed(at: now) || !byzantine.isEmpty
       || scenario.network.lossMillionths > 20_000
       || nodes.contains(where: { max($0.pausedUntil, $0.slowUntil) > now })
     {
@@ -135,7 +144,8 @@ extension World {
   }
 
   private var latestLedger: Ledger? {
-    nodes.max { $0.chain?.ledger.height ?? 0 < $1.chain?.ledger.height ?? 0 }?.chain?.ledger
+    func height(_ node: SimulatedNode) -> UInt64 { node.chain?.ledger.height ?? 0 }
+    return nodes.max { height($0) < height($1) }?.chain?.ledger
   }
 
   /// A crash can lose a question before it is acknowledged, and clock skew can put its deadline far
@@ -143,13 +153,13 @@ extension World {
   private func isOverdue(_ number: Int) -> Bool {
     let deadline = questions.entries[number]?.deadlineMilliseconds ?? .max
     return latestLedger?.question(QuestionTracker.id(number)) != nil
-      && nodes.indices.allSatisfy { time(at: $0) ?? .max > deadline }
+      && nodes.indices.allSatisfy { (time(at: $0) ?? .max) > deadline }
   }
 
   /// Whether a hidden answer has an escrow, or its node has stayed up and connected.
   private func canReveal(at index: Int, incarnation: UInt64) -> Bool {
-    scenario.protocolVersion >= QuestionPolicy.protocolVersion
-      || nodes[index].isAlive && nodes[index].incarnation == incarnation
-        && questions.lastStall == nil
+    let hasEscrow = scenario.protocolVersion >= QuestionPolicy.protocolVersion
+    let hasStayedUp = nodes[index].isAlive && nodes[index].incarnation == incarnation
+    return hasEscrow || (hasStayedUp && questions.lastStall == nil)
   }
 }

@@ -113,10 +113,10 @@ extension World {
   func checkNoLostWrites() {
     for acknowledged in ledger.acknowledged where !isByzantine(acknowledged.operation.bundle.lane) {
       for index in nodes.indices where nodes[index].isPresent {
-        let bundle = nodes[index].disk.bundle(acknowledged.operation.bundle)
+        let stored = nodes[index].disk.bundle(acknowledged.operation.bundle)?.operations ?? []
         let isStored =
-          bundle?.operations.indices.contains(acknowledged.operation.index) == true
-          && bundle?.operations[acknowledged.operation.index] == acknowledged.bytes
+          stored.indices.contains(acknowledged.operation.index)
+          && stored[acknowledged.operation.index] == acknowledged.bytes
         if !isStored {
           report(
             .nothingAcknowledgedIsLost, index,

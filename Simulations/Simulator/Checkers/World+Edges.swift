@@ -7,7 +7,9 @@ internal import Records
 extension World {
   /// Whether a node is an edge under a protocol version in which edges do not receive the log.
   func lacksControlLog(_ node: SimulatedNode) -> Bool {
-    node.isEdge && node.withSwarm { $0.protocolVersion } ?? 0 < 7
+    guard node.isEdge else { return false }
+    let version = node.withSwarm { $0.protocolVersion } ?? 0
+    return version < ControlPlane.edgeLearnerVersion
   }
 
   /// An edge that votes, although all voters have been running for a while.

@@ -20,10 +20,8 @@ extension World {
         else { continue }
         let read = readByDefault(
           question, at: node, chain, isResolved: finalState.phase == .verified)
-        guard
-          read?.phase != finalState.phase
-            || finalState.phase == .consensus && read?.winner != finalState.winner
-        else { continue }
+        let hasOtherWinner = finalState.phase == .consensus && read?.winner != finalState.winner
+        guard read?.phase != finalState.phase || hasOtherWinner else { continue }
         return (
           node.index,
           "question \(question) is \(read.map { "\($0.phase)" } ?? "unknown") on a default read and"
@@ -48,7 +46,8 @@ extension World {
       ]
       // The branch of a forked lane that is not final is never executed.
       let isForked = ledger.authors[stamp.lane].map { byzantine[$0] != nil } ?? false
-      if chain.row(of: Ledger.refusedSchema, key: key) != nil || isForked && !isResolved {
+      let isRefused = chain.row(of: Ledger.refusedSchema, key: key) != nil
+      if isRefused || (isForked && !isResolved) {
         corrected.resolution = nil
       }
     }

@@ -58,9 +58,8 @@ extension World {
     _ last: UInt64, _ term: UInt64, _ message: RaftMessage, by index: Int
   ) {
     let recovery = nodes[index].controlDisk.recovery
-    let isOnDisk =
-      recovery.snapshot.map { $0.metadata.index >= last } == true
-      || nodes[index].controlDisk.entry(last)?.term == term
+    let isInSnapshot = recovery.snapshot.map { $0.metadata.index >= last } ?? false
+    let isOnDisk = isInSnapshot || nodes[index].controlDisk.entry(last)?.term == term
     if last > 0, !isOnDisk {
       report(.durableBeforeSend, index, "accepts entry \(last), which is not on its disk")
     }

@@ -30,9 +30,9 @@ extension World {
       return
     }
     let preferredNode = commands.clients[client].preferredNode
-    let isSticky = step.choice >> 32 % 4 > 0
+    let isSticky = (step.choice >> 32) % 4 > 0
     let randomNode = liveNodes[Int(step.choice % UInt64(liveNodes.count))]
-    let node = isSticky ? liveNodes.first { $0 == preferredNode } ?? randomNode : randomNode
+    let node = liveNodes.first { isSticky && $0 == preferredNode } ?? randomNode
     if case .watch(let after) = step.action {
       watch(client, after: after, at: node)
       queue.add(.command(client), at: now + commands.thinkTime())

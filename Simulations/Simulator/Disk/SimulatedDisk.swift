@@ -201,7 +201,7 @@ struct SimulatedDisk {
       table: row.table, values: (0..<keyColumnCount(of: row.table)).map { row[$0] })
     if row.isRemoval {
       guard let index = rowIndices.removeValue(forKey: key) else { return }
-      guard let last = rows[row.table]?.popLast(), index < rows[row.table]?.count ?? 0 else {
+      guard let last = rows[row.table]?.popLast(), index < rows[row.table, default: []].count else {
         return
       }
       rows[row.table]?[index] = last

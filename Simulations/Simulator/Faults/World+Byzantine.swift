@@ -12,7 +12,8 @@ extension World {
     let offset = hostileRandom.next(below: 2)
     let recipients = nodes.indices.filter { $0 != author && canInject(from: author, to: $0) }.map {
       other in
-      (node: other, version: soleRecipient.map { other == $0 ? 1 : 0 } ?? (other + offset) % 2)
+      guard let soleRecipient else { return (node: other, version: (other + offset) % 2) }
+      return (node: other, version: other == soleRecipient ? 1 : 0)
     }
     guard Set(recipients.map(\.version)).count == 2 else { return }
     let head = nodes[author].disk.lanes[lane(of: author)]?.head

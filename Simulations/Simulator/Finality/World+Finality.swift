@@ -225,7 +225,8 @@ extension World {
       report(.oneChain, index, "a final block cannot be executed: \(error)")
       return
     }
-    if nodes[index].chain?.isExecuting == true { scheduleExecution(index) }
+    let isExecuting = nodes[index].chain?.isExecuting ?? false
+    if isExecuting { scheduleExecution(index) }
   }
 
   // MARK: Faults

@@ -27,7 +27,7 @@ extension World {
       var disk = node.memoryStore
       disk.crash()
       return disk.canDecrypt(content)
-        || operations.copies[content.digest]?.contains(node.id) == true
+        || operations.copies[content.digest, default: []].contains(node.id)
     }.map(\.id)
     let members = view.members.filter { !$0.isEdge }
     let replicas = Placement.replicas(
@@ -41,7 +41,10 @@ extension World {
   }
 
   private func isErasedAnywhere(_ space: SpaceID) -> Bool {
-    nodes.contains { $0.memories?.erasedSpaces.contains(space) == true }
+    nodes.contains { node in
+      guard let memories = node.memories else { return false }
+      return memories.erasedSpaces.contains(space)
+    }
   }
 
   // MARK: Erased stays erased

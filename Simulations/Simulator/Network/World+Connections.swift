@@ -17,7 +17,10 @@ extension World {
   func relay(_ link: MembershipEffects.BrokenLink, at index: Int) {
     guard options.mutant != .ignoreBrokenLinks,
       let peer = nodes.firstIndex(where: { $0.id == link.node }),
-      nodes[peer].isAlive, case let pair = PairIndex(index, peer), !network.isOpen(pair),
+      nodes[peer].isAlive
+    else { return }
+    let pair = PairIndex(index, peer)
+    guard !network.isOpen(pair),
       let relay = nodes.first(where: {
         link.relays.contains($0.id) && $0.isAlive && network.canRelay($0.index, pair)
       })

@@ -114,7 +114,7 @@ final class CheckedWrite {
     _ query: ControlQuery, _ isExpected: @escaping (ControlQueryResult.Content) -> Bool
   ) {
     acknowledge { node in
-      node.withMachine { isExpected($0.control.state.evaluate(query).content) } == true
+      node.withMachine { isExpected($0.control.state.evaluate(query).content) } ?? false
     }
   }
 

@@ -32,6 +32,6 @@ struct CheckedWriteLog {
 
   /// Keeps only the writes that a backup taken now on `node` must contain.
   mutating func keepBackedUp(at node: Int) {
-    acknowledged.removeAll { $0.node ?? node != node }
+    acknowledged.removeAll { $0.node != nil && $0.node != node }
   }
 }

@@ -31,7 +31,7 @@ final class SimulatedMembership {
   /// The control state that a Byzantine Raft leader shows to the validators.
   private var forgedState: ControlState?
   private var tickDue = Instant.origin
-  /// Lookup only.
+  /// A cache of signature checks. It is never iterated, so its order does not matter.
   private var verdicts: [MemberChange: Bool] = [:]
 
   init(seed: UInt64, options: Simulation.Options) {
@@ -207,12 +207,9 @@ final class SimulatedMembership {
       guard var reconciler = reconciler(at: node),
         let statuses = node.chain?.ledger.validatorStatuses
       else { continue }
-      let step =
-        node.withMachine { $0.control.raft.isLeader } == true ? reconciler.steps.first : nil
-      if let operation = step?.operation,
-        world.nodes.first(where: { $0.id == step?.handover }).map({
-          $0.memories?.core.status.isHandedOver == true
-        }) != false
+      let isLeader = node.withMachine { $0.control.raft.isLeader } ?? false
+      if isLeader, let step = reconciler.steps.first, let operation = step.operation,
+        !awaitsHandover(from: step.handover)
       {
         world.submitCommand(operation, within: .seconds(1), at: node.index) { _ in }
       }
@@ -223,6 +220,13 @@ final class SimulatedMembership {
         world.enqueue(.finality(event), to: node.index)
       }
     }
+  }
+
+  /// Whether a leaving node has yet to hand over its memories.
+  private func awaitsHandover(from leaver: NodeID?) -> Bool {
+    guard let node = world.nodes.first(where: { $0.id == leaver }) else { return false }
+    guard let memories = node.memories else { return true }
+    return !memories.core.status.isHandedOver
   }
 
   private func isAuthorized(_ change: MemberChange) -> Bool {
@@ -236,7 +240,7 @@ final class SimulatedMembership {
     var reconciler = MemberReconciler(control, main: world.chain, at: node.moment(at: world.now))
     reconciler.reachable = Set(
       control.membership.liveNodes.filter { id in
-        node.withSwarm { $0.gossip.isConnected(id) } == true
+        node.withSwarm { $0.gossip.isConnected(id) } ?? false
       } + [node.id])
     reconciler.validators[world.chain] = validators(at: node)
     return reconciler

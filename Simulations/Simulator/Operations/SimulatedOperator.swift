@@ -141,10 +141,10 @@ final class SimulatedOperator {
     _ send: (_ node: Int, _ completion: @escaping (String?) -> Void) -> Void
   ) throws(Stopped) {
     var failure: String? = "no response"
-    var inFlight: (node: SimulatedNode, life: UInt64)?
+    var inFlight: (node: SimulatedNode, incarnation: UInt64)?
     try wait(for: label) {
       guard let text = failure else { return nil }
-      if let inFlight, inFlight.node.isAlive, inFlight.node.incarnation == inFlight.life {
+      if let inFlight, inFlight.node.isAlive, inFlight.node.incarnation == inFlight.incarnation {
         return (inFlight.node.index, text)
       }
       let running = roster.members.filter { $0 != excludedNode && world.nodes[$0].isAlive }

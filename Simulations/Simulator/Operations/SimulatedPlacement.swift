@@ -108,13 +108,12 @@ final class SimulatedPlacement {
     if revision > latest.revision { latest = (revision, swarm) }
     number = number ?? swarm?.number
     guard let swarm, let replica = swarm.host(node.id) else {
-      if isCurrent, let since = hostingSince[index],
-        main.nodes[index].withMachine({ [genesis] in
+      guard isCurrent, let since = hostingSince[index] else { return }
+      let isReleased =
+        main.nodes[index].withMachine { [genesis] in
           $0.control.state.hasReleased(genesis, from: node.id, since: since)
-        }) == true
-      {
-        discard(at: index)
-      }
+        } ?? false
+      if isReleased { discard(at: index) }
       return
     }
     if isCurrent, !node.isPresent {

@@ -191,8 +191,8 @@ extension WriteKind {
           == (isRecorded ? 1 : 0)
       }
       write.acknowledge(inTables: {
-        $0.record(ids[0])?.winner?.isDelete == false
-          && $0.record(ids[0])?.writes.first?.isDelete == !copies.isEmpty
+        guard let record = $0.record(ids[0]), let winner = record.winner else { return false }
+        return !winner.isDelete && record.writes.first?.isDelete == !copies.isEmpty
           && $0.record(ids[1])?.total == 7
           && $0.record(ids[2])?.elements == 1
       })

@@ -25,7 +25,7 @@ struct QuestionTracker {
     /// The deadline in cluster time.
     let deadlineMilliseconds: UInt64
     /// The answers that the guarantees cover, each with the process that accepted it.
-    var guaranteed: [(answer: Int, node: Int, life: UInt64)] = []
+    var guaranteed: [(answer: Int, node: Int, incarnation: UInt64)] = []
   }
 
   var entries = SortedMap<Int, Entry>()
@@ -123,8 +123,8 @@ extension World {
     let question = QuestionTracker.id(number)
     guard let deadline = questions.entries[number]?.deadlineMilliseconds,
       let index = plan.nodes.first(where: { index in
-        serves(index) && time(at: index) ?? .max <= deadline
-          && nodes[index].withSwarm { $0.tables.question(question) != nil } == true
+        guard serves(index), let clock = time(at: index), clock <= deadline else { return false }
+        return nodes[index].withSwarm { $0.tables.question(question) != nil } ?? false
       })
     else { return }
     let stake = hidesAnswers ? HiddenAnswers.stakeMillionths : 0

@@ -101,7 +101,7 @@ extension World {
         "\(name) is delivered after bundle \(count)")
     }
     for cause in header.context where !isByzantine(cause.lane) {
-      guard received[cause.lane]?.count ?? 0 < cause.number else { continue }
+      guard received[cause.lane, default: []].count < cause.number else { continue }
       report(
         .exactlyOnceEvents, subscribers.clients[client].node,
         "\(name) is delivered before its cause \(describe(cause))")

@@ -54,8 +54,9 @@ extension World {
 
   /// Occasionally returns a session revocation, if the node's protocol version supports it.
   private func sessionsEnd(at index: Int, _ choice: UInt64) -> [[UInt8]] {
-    guard choice >> 32 % 8 == 0,
-      nodes[index].withSwarm({ $0.protocolVersion }) ?? 0 >= SessionRevocation.protocolVersion
+    guard (choice >> 32) % 8 == 0,
+      let version = nodes[index].withSwarm({ $0.protocolVersion }),
+      version >= SessionRevocation.protocolVersion
     else { return [] }
     let moment = nodes[index].wallMilliseconds(at: now) + 1_000
     return [workload.sessionsEnd(of: choice >> 40, beforeMilliseconds: moment)]
