@@ -68,10 +68,10 @@ struct FinalityBench: Benchmark {
     if let program {
       context.launcher = NodeLauncher(program: program, arguments: context.launcher.arguments)
     }
-    let latency = try only ?? "latency" == "latency" ? measureLatency(context) : nil
+    let latency = try includes("latency") ? measureLatency(context) : nil
     let lifecycle = LifecycleBench(settings: settings, history: history)
-    var costs = try only ?? "questions" == "questions" ? lifecycle.measureQuestions(context) : []
-    if only ?? "life" == "life" { costs += try lifecycle.measureAnswers(context) }
+    var costs = try includes("questions") ? lifecycle.measureQuestions(context) : []
+    if includes("life") { costs += try lifecycle.measureAnswers(context) }
     context.report(
       (latency?.json ?? [:]).appending([
         "costs": ReportValue.rows(LifecycleBench.columns, costs).json
@@ -80,6 +80,8 @@ struct FinalityBench: Benchmark {
         + (costs.isEmpty ? "" : LifecycleBench.columns.table(of: costs).text(context.console)))
     return latency?.regions.violation == nil ? ExitStatus.success : ExitStatus.failure
   }
+
+  private func includes(_ part: String) -> Bool { only == nil || only == part }
 
   private func measureLatency(_ context: BenchContext) throws -> FinalityReport {
     let sync = try DiskSync.measure(context.console)

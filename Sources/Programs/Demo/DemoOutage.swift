@@ -65,7 +65,9 @@ struct DemoOutageDrill: Sendable {
   }
 
   private func awaitSettled(_ count: Int) -> Bool {
-    sharedState.wait { state in state.shouldStop ? false : state.settledCount >= count ? true : nil
+    sharedState.wait { state in
+      if state.shouldStop { return false }
+      return state.settledCount >= count ? true : nil
     }
   }
 }

@@ -99,7 +99,10 @@ private final class Connection {
 
   /// Sends bytes, queuing them after any unsent ones.
   func send(_ bytes: [UInt8]) {
-    guard sentBytes == outgoing.count else { return outgoing += bytes }
+    guard sentBytes == outgoing.count else {
+      outgoing += bytes
+      return
+    }
     outgoing = bytes
     sentBytes = 0
     write(isAwaitingWritable: false)

@@ -120,9 +120,11 @@ private struct Scale {
   init(_ numbers: [Double], from start: Double, to end: Double) {
     self.start = start
     self.end = end
+    let smallest = numbers.min() ?? 1
+    let largest = numbers.max() ?? 1
     var ticks = [0.1]
-    while let last = ticks.last, last < numbers.max() ?? 1 { ticks.append(last * 10) }
-    while ticks.count > 2, ticks[1] <= numbers.min() ?? 1 { ticks.removeFirst() }
+    while let last = ticks.last, last < largest { ticks.append(last * 10) }
+    while ticks.count > 2, ticks[1] <= smallest { ticks.removeFirst() }
     self.ticks = ticks.count > 1 ? ticks : [1, 10]
   }
 
