@@ -418,7 +418,7 @@ let programs: [Target] = [
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
       "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
-      "Operations", "Encryption", "Reactor", "PanelService", "ServiceKit",
+      "Operations", "Encryption", "Reactor",
     ]),
   module(
     "LoadKit", in: "Programs",
@@ -480,7 +480,7 @@ let programs: [Target] = [
       "AdminSocket", "AnswerCore", "Archives", "Assets", "Benchmarks", "Certificates", "ClientCode",
       "Configuration", "ControlCore", "ControlStorage", "Crypto", "Database", "Demo", "Drills",
       "Encryption", "ExecutionCore", "Export", "HTTPClient", "HTTPServer", "JSONText", "Journal",
-      "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore", "NodeRuntime",
+      "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore",
       "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
       "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime",
       "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient",
@@ -627,7 +627,7 @@ let testTargets: [Target] = [
     [
       "Primitives", "Wire", "Crypto", "Records", "CoreKit", "RaftCore",
       "ControlCore", "MembershipCore", "NodeCore", "BFTCore", "GossipCore", "SwarmState",
-      "AnswerCore", "Operations",
+      "AnswerCore", "Operations", "ExecutionCore",
     ]),
   tests(
     "NodeRuntimeTests",
@@ -679,7 +679,12 @@ let testTargets: [Target] = [
       "ModelAgents", "ProgramKit", "ProgramTestKit", "HTTPClient",
       "JSONText", "Primitives", "Platform", "ServerTestKit",
     ]),
-  tests("SwarmOracleClientTests", ["SwarmOracleClient", "ServerTestKit"]),
+  tests(
+    "SwarmOracleClientTests",
+    [
+      "SwarmOracleClient", "ServerTestKit", "StorageTestKit", "JSONText", "Operations", "Platform",
+      "Primitives", "Records",
+    ]),
   tests("ClientCodeTests", ["ClientCode", "JSONText"]),
   tests(
     "CommandLineToolTests",
