@@ -428,7 +428,7 @@ package final class APIClient {
         timeoutMilliseconds: timeoutMilliseconds)
       if response.status == 502 || response.status == 504 { hasUnknownAttempt = true }
       lastOffer = NodeOffer(of: response)
-      _ = lastOffer.map { preference.admits($0, of: preferredIndex) }
+      _ = lastOffer.map { preference.admit($0, of: preferredIndex) }
       return .success(response)
     } catch {
       guard error.reason != .cancelled else { throw Interruption() }

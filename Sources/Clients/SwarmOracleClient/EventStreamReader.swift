@@ -138,7 +138,7 @@ final class EventStreamReader {
       if response.status != 200 {
         end = .success(.refused(APIRefusal(status: response.status, body: bodyPrefix), offer))
       } else if let offer {
-        _ = client.preference.admits(offer, of: index)
+        _ = client.preference.admit(offer, of: index)
       }
     } catch let failure {
       let timeout = SwarmUnreachable(description: "\(node): the stream timed out")

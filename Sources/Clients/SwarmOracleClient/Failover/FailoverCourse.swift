@@ -69,7 +69,7 @@ package struct FailoverCourse {
     after status: Int, kind: String, _ offer: NodeOffer?, from node: Int,
     _ preference: inout NodePreference
   ) -> Step {
-    if let offer, !preference.admits(offer, of: node) {
+    if let offer, !preference.admit(offer, of: node) {
       if foreignNodes.insert(node).inserted {
         // What the others said before may be from before a restore, so they are asked again.
         hasHeardCluster = false
@@ -95,7 +95,7 @@ package struct FailoverCourse {
   package mutating func reopening(
     after offer: NodeOffer, from node: Int, _ preference: inout NodePreference
   ) -> Int? {
-    guard preference.admits(offer, of: node),
+    guard preference.admit(offer, of: node),
       !preference.requiredLevels(at: SystemClock.milliseconds).isSubset(of: offer.levels)
     else { return nil }
     let next = choose(from: node, offering: offer, &preference)

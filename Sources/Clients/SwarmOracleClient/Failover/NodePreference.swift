@@ -34,7 +34,7 @@ package struct NodePreference: Sendable {
   }
 
   /// Records a node's offer, and returns whether the node belongs to the cluster.
-  package mutating func admits(_ offer: NodeOffer, of node: Int) -> Bool {
+  package mutating func admit(_ offer: NodeOffer, of node: Int) -> Bool {
     if pinsCluster {
       if let cluster, offer.cluster != cluster { return false }
       cluster = offer.cluster

@@ -202,7 +202,7 @@ package final class MCPBridge: Sendable {
         console.error("failed over from \(endpoints[state.preferredNode]) to \(endpoints[node])")
       }
       state.preferredNode = node
-      _ = offer.map { state.preference.admits($0, of: node) }
+      _ = offer.map { state.preference.admit($0, of: node) }
       if let version { state.version = version }
       if let position { state.position = position }
     }
