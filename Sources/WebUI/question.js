@@ -110,6 +110,7 @@ function talk({ answers, rounds, hasMore }) {
   if (!lines.length) return empty('No answers yet', 'Answers appear here as they arrive.')
   return [h('ol.talk', lines.map(line => h('li', { key: line.operation },
     h('p.who', agentLink(line.agent), h('span', line.did), line.round && h('small', `round ${line.round}`),
+      line.round && line.refused && h('small', `rejected (${line.refusedBecause})`),
       h('time', { datetime: line.createdAt }, ago(line.createdAt))),
     line.value && h('p.value', h('bdi', line.value)),
     [![line.value, `The answer is ${line.value}.`].includes(line.content) && line.content, line.text, line.reasoning].filter(Boolean).map(markdown),
