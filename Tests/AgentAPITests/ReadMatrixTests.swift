@@ -1,4 +1,7 @@
+import ExecutionCore
 import JSONText
+import NodeCore
+import Primitives
 import Records
 import SwarmState
 import Testing

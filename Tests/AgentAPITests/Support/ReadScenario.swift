@@ -1,5 +1,6 @@
 import AnswerCore
 import Crypto
+import ExecutionCore
 import JSONText
 import Operations
 import Primitives

@@ -1,14 +1,16 @@
-import SwarmBackend
-import LedgerStorage
 import AgentService
 import Crypto
 import ExecutionCore
+import LedgerStorage
 import Merkle
+import NodeCore
+import Operations
 import Primitives
 import Records
-import SwarmState
 import ServiceKit
+import SwarmBackend
 import SwarmQueries
+import SwarmState
 import Wire
 
 /// A sample chain of four validators, with blocks, proofs and rows for the API to render. Receipts
