@@ -71,7 +71,9 @@ package struct RequestPipeline: EndpointCaller {
     }
     guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
-    if backend.authority != nil, backend.finalSummary.signers[agent.agent]?.isRevoked == true {
+    if backend.authority != nil, let signer = backend.finalSummary.signers[agent.agent],
+      signer.isRevoked
+    {
       throw APIProblem(.forbidden, "agent \(agent.agent) is revoked; register another")
     }
     // For compatibility with earlier releases, agents without capabilities may write in `main`.

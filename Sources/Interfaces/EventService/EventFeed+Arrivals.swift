@@ -67,10 +67,11 @@ extension EventFeed {
   ) {
     for topic in subject.topics { group.markDirty(topic) }
     // An event can match several of the group's topics.
-    let isDuplicate = group.pendingEvents.last.map {
-      $0.update === update && $0.index == subject.index
-    }
-    if isDuplicate != true, !group.caughtUp.isEmpty,
+    let isDuplicate =
+      group.pendingEvents.last.map {
+        $0.update === update && $0.index == subject.index
+      } ?? false
+    if !isDuplicate, !group.caughtUp.isEmpty,
       let topic = group.topic(of: subject, in: update)
     {
       // Nothing since the last batch concerned the group, so advance it. Otherwise a joining

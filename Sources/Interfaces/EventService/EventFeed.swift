@@ -188,7 +188,7 @@ package final class EventFeed: FeedObserver {
     groups[group.topics] = nil
     for topic in group.topics {
       groupsByTopic[topic]?.removeAll { $0 === group }
-      if groupsByTopic[topic]?.isEmpty == true { groupsByTopic[topic] = nil }
+      if let remaining = groupsByTopic[topic], remaining.isEmpty { groupsByTopic[topic] = nil }
     }
     agentGroups.removeAll { $0 === group }
   }
@@ -209,8 +209,13 @@ package final class EventFeed: FeedObserver {
     precondition(subscriberCount == 0, "a feed with \(subscriberCount) subscribers was reopened")
     revisions = (backend.controlPlane.controlRevision, backend.controlPlane.controlRevision)
     arrivals = EventFeed.initialArrivals(at: shared)
-    (emptyBlockCount, nextPoll, isClosed) = (0, nil, false)
-    (scheduledGroups, queue, aheadSubscribers, readQueue) = ([], [], [], [])
+    emptyBlockCount = 0
+    nextPoll = nil
+    isClosed = false
+    scheduledGroups = []
+    queue = []
+    aheadSubscribers = []
+    readQueue = []
   }
 
   private func group(of topics: [Topic]) -> SubscriberGroup {

@@ -43,7 +43,9 @@ package final class SwarmBudget {
   package var usage: SwarmUsage {
     var usage = SwarmUsage()
     usage.milliseconds = shared.backend.wallMilliseconds
-    (usage.agents, usage.memoryBytes, usage.diskBytes) = (agents, memoryBytes, fileBytes.all)
+    usage.agents = agents
+    usage.memoryBytes = memoryBytes
+    usage.diskBytes = fileBytes.all
     usage.openQuestions = openCounts.questions
     usage.backlog = openCounts.unanswered + UInt64(state.queue.openCount(for: number))
     for pool in pools.values where pool.until > shared.backend.now {
@@ -71,7 +73,8 @@ package final class SwarmBudget {
 
   /// Counts the open questions, and then calls `completion`.
   package func countQuestions(completion: @escaping () -> Void) {
-    let (backend, now) = (shared.backend, shared.backend.wallMilliseconds)
+    let backend = shared.backend
+    let now = shared.backend.wallMilliseconds
     let query = Query.questionsBeforeDeadline(at: now, among: SwarmBudget.questionsMax)
     backend.read([query.statement]) { [self] result in
       defer { completion() }

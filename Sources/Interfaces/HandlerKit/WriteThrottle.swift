@@ -39,7 +39,8 @@ package final class WriteThrottle {
   package func run<Value>(
     bytes: Int, by deadline: Instant, _ write: @escaping () throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
-    let ((weight, activeWeight), queueIndex) = (weights(), bytes > WriteThrottle.bulkBytes ? 1 : 0)
+    let (weight, activeWeight) = weights()
+    let queueIndex = bytes > WriteThrottle.bulkBytes ? 1 : 0
     guard activeWeight > weight || !queues[queueIndex].isEmpty else { return try write() }
     let permit = Permit(bytes: bytes)
     let waitMax = TimeSpan(nanoseconds: max(deadline, clock.now).since(clock.now).nanoseconds / 2)

@@ -108,8 +108,8 @@ extension AgentHandler {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
     }
     try backend.requireVersion(KeyReplacement.protocolVersion, "keys can be rotated")
-    guard backend.authority == nil || backend.finalSummary.signers[subject]?.isCustodial == false
-    else {
+    let signsItself = backend.finalSummary.signers[subject].map { !$0.isCustodial } ?? false
+    guard backend.authority == nil || signsItself else {
       throw APIProblem(
         .tokenInUse,
         "a custodial agent's signing key derives from its token; register another agent")

@@ -8,7 +8,8 @@ internal import SwarmState
 extension Correlation: DescribedObject {
   /// Cohen's kappa: 1 for perfect agreement, 0 for chance agreement.
   private var agreement: Millionths {
-    let (chance, all) = (chanceAgreements, commonQuestions * 1_000_000)
+    let chance = chanceAgreements
+    let all = commonQuestions * 1_000_000
     guard all > chance else { return Millionths(0) }
     return Millionths(
       max(-1_000_000, (agreements * 1_000_000 - chance) * 1_000_000 / (all - chance)))

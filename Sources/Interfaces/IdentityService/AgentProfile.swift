@@ -79,7 +79,8 @@ extension AgentProfile {
     specialties = registration.specialties.map(CategoryNames.name(of:))
     capabilities = CapabilityNames.names(of: registration.capabilities)
     isReadOnly = registration.capabilities.contains(.readOnly)
-    (isExporter, isErased) = (registration.capabilities == .exporter, registration.isErased)
+    isExporter = registration.capabilities == .exporter
+    isErased = registration.isErased
   }
 }
 

@@ -151,9 +151,8 @@ extension SessionHandler {
   /// An attacker with a stolen token can exhaust the agent's rate limit, which must not keep the
   /// owner from revoking it. So only a repeated revocation is rate-limited.
   func nextRevocation() -> (end: SessionRevocation, isRepeated: Bool) {
-    let (now, lastCutoff) = (
-      backend.wallMilliseconds, backend.lookUp { $0.sessionCutoff(of: agent.agent) }
-    )
+    let now = backend.wallMilliseconds
+    let lastCutoff = backend.lookUp { $0.sessionCutoff(of: agent.agent) }
     let cutoff = max(now + Self.clockSkewMilliseconds, lastCutoff + 1)
     return (SessionRevocation(agent: agent.agent, beforeMilliseconds: cutoff), lastCutoff > now)
   }

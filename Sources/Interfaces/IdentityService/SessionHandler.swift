@@ -9,7 +9,8 @@ package struct SessionHandler: TableHandler {
   package var context: RequestContext
 
   package init(shared: SharedServices, context: RequestContext) {
-    (self.shared, self.context) = (shared, context)
+    self.shared = shared
+    self.context = context
   }
 
   var backend: any TableBackend & AccessBackend { shared.backend }

@@ -88,7 +88,8 @@ struct PostedDebateMessage: DescribedObject {
     },
     Property(optional: "ambiguous", note: "True if a revised answer has several possible readings.")
     { posted in
-      posted.answer.map { $0.form?.isAmbiguous($0.comparedText) ?? false } == true ? true : nil
+      guard let answer = posted.answer, let form = answer.form else { return nil as Bool? }
+      return form.isAmbiguous(answer.comparedText) ? true : nil
     },
   ]
 }

@@ -156,7 +156,8 @@ package final class OutcomeService {
 
   /// Marks a question as abandoned if it has no waiters and is not running.
   private func release(_ question: QuestionID) {
-    guard decisions.waiters[question]?.count ?? 0 == 0, !decisions.queue.isRunning(question) else {
+    let waiterCount = decisions.waiters[question]?.count ?? 0
+    guard waiterCount == 0, !decisions.queue.isRunning(question) else {
       return
     }
     decisions.waiters[question] = nil

@@ -94,6 +94,7 @@ struct QuestionFilter {
 
   /// Whether a question is in the requested phase, once its phase is known.
   func admits(_ progress: QuestionProgress) -> Bool {
-    conditions.phase ?? progress.lifecycle.phase == progress.lifecycle.phase
+    guard let phase = conditions.phase else { return true }
+    return phase == progress.lifecycle.phase
   }
 }

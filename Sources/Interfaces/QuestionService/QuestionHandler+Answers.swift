@@ -70,7 +70,8 @@ private struct PostedAnswer: DescribedObject {
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
     Property(optional: "ambiguous", note: "True if the answer has several possible readings.") {
       answer in
-      answer.posting.form?.isAmbiguous(answer.comparedText) == true ? true : nil
+      guard let form = answer.posting.form else { return nil as Bool? }
+      return form.isAmbiguous(answer.comparedText) ? true : nil
     },
   ]
 }

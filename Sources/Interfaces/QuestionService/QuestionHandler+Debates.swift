@@ -138,7 +138,7 @@ extension QuestionHandler {
       guard let stamp = written?.stamp else { return .now(response) }
       let time = max(stamp.time.milliseconds, backend.wallMilliseconds)
       let debate = questions.ledgerLifecycle(of: message.question)
-      let isInRound = debate?.accepts(messageAt: time, in: message.round) == true
+      let isInRound = debate?.accepts(messageAt: time, in: message.round) ?? false
       if isInRound, !receipt.isReplayed { return .now(response) }
       let decided = isInRound ? .now(()) : try writing.awaitFinality(of: OperationID(stamp))
       return try decided.then { () throws(APIProblem) in

@@ -248,10 +248,11 @@ extension QuestionHandler {
     _ views: ArraySlice<ReconciledAnswer>, to question: QuestionSummary, _ weights: [AgentWeight]
   ) -> [ExplainedAnswer] {
     let votes = Dictionary(weights.map { ($0.agent, $0.answer) }) { $1 }
+    let showsOwners = question.terms?.requiresQuorum ?? false
     return views.map { view in
       ExplainedAnswer(
         view: view, form: question.form, vote: votes[view.row.agent] ?? nil,
-        owner: question.terms?.requiresQuorum == true ? owner(of: view.row.agent) : nil)
+        owner: showsOwners ? owner(of: view.row.agent) : nil)
     }
   }
 

@@ -132,7 +132,9 @@ extension QuestionHandler {
     // The ground truth's key can differ from the keys of the answers that it accepts.
     return try readFinal(.answer(outcome.question, leader.representative)).then {
       row throws(APIProblem) in
-      guard let row, questions.grade(row, by: truth, in: outcome.terms?.form) == true else {
+      guard let row, let isCorrect = questions.grade(row, by: truth, in: outcome.terms?.form),
+        isCorrect
+      else {
         return try firstExecuted(winner, outcome)
       }
       return try wording(of: row)
@@ -158,7 +160,7 @@ extension QuestionHandler {
   private func winnerOfDebate(
     on question: QuestionID, _ lifecycle: QuestionLifecycle, _ terms: QuestionTerms?
   ) throws(APIProblem) -> Deferred<String?> {
-    guard let winner = lifecycle.winner, terms?.rounds ?? 0 > 0,
+    guard let winner = lifecycle.winner, let terms, terms.rounds > 0,
       let summary = questions.summary(of: question)
     else { return .now(nil) }
     return try debateTexts(of: [winner], to: summary)

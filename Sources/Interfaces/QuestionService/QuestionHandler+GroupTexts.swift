@@ -11,7 +11,8 @@ internal import SwarmState
 extension QuestionHandler {
   /// Returns the texts of a report's groups. From index `count` on, only the winner has one.
   func texts(of report: ConsensusReport, count: Int) throws(APIProblem) -> Deferred<[String]> {
-    let (summary, allGroups) = (report.question, report.statistics.groups)
+    let summary = report.question
+    let allGroups = report.statistics.groups
     let groups = allGroups.indices.filter {
       $0 < count || allGroups[$0].key == report.statistics.winner
     }.map {

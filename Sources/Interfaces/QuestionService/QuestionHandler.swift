@@ -11,7 +11,9 @@ package struct QuestionHandler: TableHandler {
   package var context: RequestContext
 
   package init(shared: SharedServices, outcomes: OutcomeService, context: RequestContext) {
-    (self.shared, self.outcomes, self.context) = (shared, outcomes, context)
+    self.shared = shared
+    self.outcomes = outcomes
+    self.context = context
   }
 
   package var backend: any TableBackend & ReadBackend & AccessBackend { shared.backend }

@@ -163,7 +163,7 @@ package let termsProperties: [Property<QuestionTerms?>] = [
     $0?.policy.flatMap { $0.closeAfterAnswers == 0 ? nil : $0.closeAfterAnswers }
   },
   Property(optional: "limitNewcomers", note: "True if the weight of newcomers is limited.") {
-    $0?.policy?.limitsNewcomers == true ? true : nil
+    $0?.policy.flatMap { $0.limitsNewcomers ? true : nil }
   },
   Property(optional: "delegates", note: "The only agents allowed to answer.") { terms in
     terms.flatMap { $0.delegates.isEmpty ? nil : $0.delegates }
@@ -178,7 +178,7 @@ let decisionProperties: [Property<QuestionTerms?>] = [
     note: "The mode actually used to decide, if it differs from the requested one."
   ) { terms in
     // Without delegates, all agents may answer.
-    terms?.mode == .dpor && terms?.requiresQuorum == false ? QuestionMode.hybrid.name : nil
+    terms.flatMap { $0.mode == .dpor && !$0.requiresQuorum ? QuestionMode.hybrid.name : nil }
   },
 ]
 
@@ -201,10 +201,10 @@ private let formProperties: [Property<AnswerFormat?>] = [
 extension QuestionText {
   /// Creates the text of a posted question, without the padding of short texts.
   package init(_ posting: QuestionPosting) {
-    (text, category, minimumAnswers, choices) = (
-      posting.text.trimmed, posting.category,
-      posting.minimumAnswers, posting.choices.map(\.trimmed)
-    )
+    text = posting.text.trimmed
+    category = posting.category
+    minimumAnswers = posting.minimumAnswers
+    choices = posting.choices.map(\.trimmed)
   }
 }
 

@@ -93,9 +93,8 @@ extension QueueHandler {
     MessageList
   > {
     try swarms.control.synchronize().map {
-      let (state, stateFilter) = (
-        swarms.state, request.state.flatMap(QueuedMessage.State.init(caseName:))
-      )
+      let state = swarms.state
+      let stateFilter = request.state.flatMap(QueuedMessage.State.init(caseName:))
       let page = state.queue.page(
         of: localSwarm, isInbox: isInbox, after: request.after, limit: request.limit + 1
       ) { stateFilter == nil || $0.reportedState == stateFilter }
@@ -128,10 +127,11 @@ extension QueueHandler {
         to: target.number, kind,
         body: Array(request.body.utf8))
       let body = try MessageBody.read(spec)
-      (spec.priority, spec.expiresSeconds, spec.attemptsMax) = (
-        UInt8(request.priority), request.expiresSeconds, request.attemptsMax
-      )
-      (spec.periodSeconds, spec.amount) = (body.seconds, body.amount)
+      spec.priority = UInt8(request.priority)
+      spec.expiresSeconds = request.expiresSeconds
+      spec.attemptsMax = request.attemptsMax
+      spec.periodSeconds = body.seconds
+      spec.amount = body.amount
       return try checkReference(body, of: kind).then { [spec] () throws(APIProblem) in
         try swarms.control.order(.swarm(localSwarm, .enqueue(spec, at: backend.wallMilliseconds)))
       }
@@ -219,7 +219,8 @@ extension QueueHandler {
     return try (needsQuestion ? exchange.fetch(messages[index].message) : .now(nil)).then {
       content throws(APIProblem) in
       var messages = messages
-      (messages[index].includesToken, messages[index].question) = (true, content)
+      messages[index].includesToken = true
+      messages[index].question = content
       return try attachQuestions(messages, from: index + 1, until: deadline)
     }
   }
@@ -227,7 +228,8 @@ extension QueueHandler {
   fileprivate func settle(_ request: SettlementRequest, _ verdict: QueuedMessage.Verdict)
     throws(APIProblem) -> Deferred<MessageView>
   {
-    let (kinds, id) = (try claimableKinds(), UInt64(context.pathParameters[0]))
+    let kinds = try claimableKinds()
+    let id = UInt64(context.pathParameters[0])
     return try swarms.control.synchronize().then { () throws(APIProblem) -> Deferred<String> in
       let message = try message(id) { $0.spec.target == localSwarm }.message
       guard kinds.contains(message.spec.kind) else {

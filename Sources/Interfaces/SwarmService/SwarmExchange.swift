@@ -22,7 +22,9 @@ package struct SwarmExchange {
 
   package init(_ shared: SharedServices, _ outcomes: OutcomeService, _ pipeline: any EndpointCaller)
   {
-    (self.shared, self.outcomes, self.pipeline) = (shared, outcomes, pipeline)
+    self.shared = shared
+    self.outcomes = outcomes
+    self.pipeline = pipeline
   }
 
   func context(
@@ -68,8 +70,11 @@ package struct SwarmExchange {
 
   /// The request that asks a question in another swarm. Rewards stay in their own swarm's ledger.
   private static func handoff(of row: QuestionRow, _ terms: QuestionTerms?) -> JSONValue {
-    let (question, form, policy) = (QuestionText(row.posting), terms?.form, terms?.policy)
-    let (start, end) = (row.stamp.time.milliseconds, row.posting.deadlineMilliseconds)
+    let question = QuestionText(row.posting)
+    let form = terms?.form
+    let policy = terms?.policy
+    let start = row.stamp.time.milliseconds
+    let end = row.posting.deadlineMilliseconds
     return .present([
       "text": .string(question.text),
       "category": .string(CategoryNames.name(of: question.category)),
@@ -83,7 +88,7 @@ package struct SwarmExchange {
       "forfeit": policy.map { .fixedPoint(Int64($0.forfeitMillionths), scale: 6) },
       "closeAfterAnswers": policy?.closeAfterAnswers == 0
         ? nil : .number(policy?.closeAfterAnswers),
-      "limitNewcomers": policy?.limitsNewcomers == true ? .bool(true) : nil,
+      "limitNewcomers": policy.flatMap { $0.limitsNewcomers ? .bool(true) : nil },
       "deadlineSeconds": .number(max((end - min(start, end) + 500) / 1_000, 1)),
     ])
   }

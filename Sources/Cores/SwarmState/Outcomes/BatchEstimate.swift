@@ -38,7 +38,8 @@ package struct BatchEstimate: Sendable {
   ) throws {
     // Used only for lookup.
     var agents: [UInt32: Int] = [:]
-    var (answeredQuestions, candidates): ([AnsweredQuestion], [[Group]]) = ([], [])
+    var answeredQuestions: [AnsweredQuestion] = []
+    var candidates: [[Group]] = []
     for (reading, truth) in questions {
       var loadedAnswers: [CountedAnswers] = []
       let counted = try reading.counted(reading: source, into: &loadedAnswers)

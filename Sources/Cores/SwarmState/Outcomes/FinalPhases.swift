@@ -114,7 +114,8 @@ package struct FinalPhases: Sendable {
 
   /// Unloads a settled question whose rows are committed.
   package mutating func unload(_ question: QuestionID) {
-    (lifecycles[question], decisions[question]) = (nil, nil)
+    lifecycles[question] = nil
+    decisions[question] = nil
     hasUnloaded = true
   }
 
@@ -204,8 +205,9 @@ package struct FinalPhases: Sendable {
       lifecycle.beginOpening(at: deadline)
       return lifecycle
     }
+    let isClosedEarly = finalLifecycle?.isClosedEarly ?? false
     let expectsDebate =
-      terms.rounds > 0 && finalLifecycle?.isClosedEarly != true && question.hasEnoughAnswers
+      terms.rounds > 0 && !isClosedEarly && question.hasEnoughAnswers
       && milliseconds <= deadline + QuestionLifecycle.revealTimeout
     return expectsDebate ? lifecycle : nil
   }

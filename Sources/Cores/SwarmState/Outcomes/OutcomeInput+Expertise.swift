@@ -97,7 +97,7 @@ extension OutcomeInput {
       tables: hasTables ? tables(for: castVotes, in: counted) : nil
     ).weigh(question)
     let capped =
-      posted.terms?.requiresQuorum == true ? cappedWeights(decision, castVotes.map(\.agent)) : nil
+      requiresQuorum ? cappedWeights(decision, castVotes.map(\.agent)) : nil
     let probabilities =
       capped.map { capped in
         var choiceWeights = [Int64](repeating: 0, count: question.choiceCount)
@@ -178,7 +178,8 @@ extension OutcomeInput {
       ) { _ in nil }
     }
     let listStatistics = statistics.lists[Int(list)]
-    var (common, truths) = (listStatistics.pooledMatrix, listStatistics.truthCounts)
+    var common = listStatistics.pooledMatrix
+    var truths = listStatistics.truthCounts
     if let accuracyUpdate { truths[Int(accuracyUpdate.truth)] -= 1 }
     for answer in counted.list {
       if let cell = cell(of: answer.standing.sample(answer.key, under: accuracyUpdate)) {
@@ -223,7 +224,7 @@ extension OutcomeInput {
   /// Assumes that all of them dissent, and that every dissenter has its maximum possible weight.
   func isSettled(_ explanation: ExplainedOutcome, _ counted: CountedAnswers) -> Bool {
     let outcome = explanation.outcome.outcome
-    guard posted.terms?.requiresQuorum == true, outcome.state == .decided,
+    guard requiresQuorum, outcome.state == .decided,
       let leader = outcome.groups.first
     else { return false }
     let missing = missingDelegates

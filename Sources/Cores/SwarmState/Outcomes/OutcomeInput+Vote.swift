@@ -105,16 +105,19 @@ extension OutcomeInput {
     return (form.kind.isNumber ? [] : similarity, matching)
   }
 
-  private var isBounded: Bool { posted.terms?.policy?.boundsWeights == true }
+  private var isBounded: Bool { posted.terms?.policy?.boundsWeights ?? false }
+
+  var requiresQuorum: Bool { posted.terms?.requiresQuorum ?? false }
 
   private var cap: WeightedVote.Cap {
-    if posted.terms?.requiresQuorum == true { return .owners }
-    return posted.terms?.policy?.limitsNewcomers == true ? .newcomers : .none
+    if requiresQuorum { return .owners }
+    guard let policy = posted.terms?.policy, policy.limitsNewcomers else { return .none }
+    return .newcomers
   }
 
   /// Whether confusion matrices are used. Quorum questions do not use them, because the maximum
   /// weight of a missing answer must be known in advance.
-  private var usesTables: Bool { hasTables && posted.terms?.requiresQuorum == false }
+  private var usesTables: Bool { hasTables && !requiresQuorum }
 
   /// The number of choices; `nil` for an open-ended question.
   private var offeredCount: Int? {
@@ -156,7 +159,8 @@ extension OutcomeInput {
     if usesTables { voter.table = table(of: castVote, in: counted) }
 
     let record = record(of: castVote, in: counted)
-    (voter.answers, voter.correct) = (record.answers, record.correctAnswers)
+    voter.answers = record.answers
+    voter.correct = record.correctAnswers
     let errors = statistics.errors[AccuracyStatistics.key(of: castVote.agent, in: posted.category)]
     voter.errors = errors?.record ?? ErrorRecord()
     sample(by: castVote, in: counted)?.count(in: &voter.errors, question: question, times: -1)
@@ -210,14 +214,16 @@ extension NumericEstimate {
     // Returns a weighted quartile, approached from below and from above. The bounds differ when the
     // weight splits exactly between two numbers.
     func bounds(_ quarters: Int64) -> (lower: RoundedNumber, upper: RoundedNumber) {
-      var (index, sum) = (0, sorted[0].weight)
+      var index = 0
+      var sum = sorted[0].weight
       while sum * 4 < total * quarters {
         index += 1
         sum += sorted[index].weight
       }
       return (sorted[index].number, sorted[sum * 4 == total * quarters ? index + 1 : index].number)
     }
-    var (position, inner): (Int64, [(number: RoundedNumber, weight: Int64)]) = (0, [])
+    var position: Int64 = 0
+    var inner: [(number: RoundedNumber, weight: Int64)] = []
     for sample in sorted where form.readsWholeAnswer {
       // The part of its weight between the first and the last fifth, times five.
       let weight = min(5 * (position + sample.weight), 4 * total) - max(5 * position, total)

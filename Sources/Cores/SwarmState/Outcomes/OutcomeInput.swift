@@ -71,7 +71,8 @@ package struct OutcomeInput: Sendable {
   /// The ledger must not have this question's ground truth.
   package func weighed(by records: FinalRecords) -> OutcomeInput {
     var input = self
-    (input.finalRecords, input.version.finalRecords) = (records, records.revision)
+    input.finalRecords = records
+    input.version.finalRecords = records.revision
     return input
   }
 

@@ -32,7 +32,8 @@ extension LiveTables {
     var visibleRevisions = work.readSnapshot?.revisions ?? revisions
     let terms = visiblePosting(of: question)?.terms
     // Without a quorum or a debate, the answers' standings already reflect changes to agents.
-    if terms?.requiresQuorum != true, terms?.rounds ?? 0 == 0 { visibleRevisions.agents = 0 }
+    let dependsOnAgents = terms.map { $0.requiresQuorum || $0.rounds > 0 } ?? false
+    if !dependsOnAgents { visibleRevisions.agents = 0 }
     return OutcomeVersion(
       checksum: questions[Int(question)].checksum, answers: visibleSums(of: question).version,
       revisions: visibleRevisions)

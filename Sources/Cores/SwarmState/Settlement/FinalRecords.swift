@@ -97,7 +97,8 @@ package struct FinalRecords: Sendable {
     guard let index = index(of: agent), let ledger else { return nil }
     var voter = Voter()
     let record = ledger.statistics.record(of: index, in: topic)
-    (voter.answers, voter.correct) = (record.answers, record.correctAnswers)
+    voter.answers = record.answers
+    voter.correct = record.correctAnswers
     voter.errors =
       ledger.statistics.errors[AccuracyStatistics.key(of: index, in: topic)]?.record
       ?? ErrorRecord()

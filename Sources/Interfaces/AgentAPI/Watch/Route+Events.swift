@@ -100,9 +100,11 @@ extension AgentAPI {
     _ values: FieldValues, _ headers: HTTPHeaders
   ) throws(APIProblem) -> SwarmPosition? {
     let header = "Last-Event-ID"
-    var (field, text) = ("query.after", "")
+    var field = "query.after"
+    var text = ""
     if let last = headers[header] {
-      (field, text) = (header, last)
+      field = header
+      text = last
     } else if case .text(let after)? = values["after"] {
       text = after
     } else {

@@ -96,7 +96,7 @@ package final class WebhookDispatcher {
         }
         subscription.stop()
       }
-      if lastAssignment?.isStable == true {
+      if let last = lastAssignment, last.isStable {
         subscriptions[id] = WebhookSubscription(webhook, at: self)
       }
     }

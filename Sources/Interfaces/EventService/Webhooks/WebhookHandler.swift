@@ -11,7 +11,9 @@ package struct WebhookHandler: SwarmHandler {
   package var context: RequestContext
 
   package init(shared: SharedServices, events: EventFeed, context: RequestContext) {
-    (self.shared, self.events, self.context) = (shared, events, context)
+    self.shared = shared
+    self.events = events
+    self.context = context
   }
 
   var backend: any ControlBackend { shared.backend.controlPlane }

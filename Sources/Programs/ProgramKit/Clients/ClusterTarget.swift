@@ -61,8 +61,10 @@ package struct ClusterTarget: Sendable {
   /// Whether `cluster up` runs the nodes, on this host.
   package var isLocal: Bool {
     // An unreadable file is reported where its nodes are needed.
-    urls.isEmpty
-      && directory.flatMap { try? ClusterFile(in: $0) }?.nodes.contains { $0.pid != 0 } == true
+    guard urls.isEmpty, let directory, let file = try? ClusterFile(in: directory) else {
+      return false
+    }
+    return file.nodes.contains { $0.pid != 0 }
   }
 
   /// Returns the given credentials, completed from the directory.

@@ -175,7 +175,8 @@ package struct BootstrapBenchmark {
     _ source: BootstrapSource, to paths: SwarmPaths, _ result: inout Result
   ) throws -> (manifest: SnapshotManifest, parts: SnapshotFile) {
     let snapshot = try StoredSnapshot("\(directory)/snapshot")
-    let (bytes, height) = (snapshot.manifestBytes, snapshot.manifest.height)
+    let bytes = snapshot.manifestBytes
+    let height = snapshot.manifest.height
     try Files.makeDirectory(paths.downloads)
     let parts = try SnapshotFile(path: "\(paths.downloads)/parts", isNew: true)
     var fetch = SnapshotFetch(
