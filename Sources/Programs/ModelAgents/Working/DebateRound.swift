@@ -35,16 +35,19 @@ struct DebateRound: Hashable, Sendable {
     var positions = try client.answers(to: question).map(Position.init)
     guard var ownAnswer = positions.first(where: { $0.agent == agent }) else { return nil }
     for round in try client.list("rounds", of: question, cursor: "after") {
-      let revisions = (round["revisions"]?.array ?? []).map(Position.init)
-      let ownRevision = revisions.first { $0.agent == agent }
+      let messages = round["revisions"]?.array ?? []
+      let ownRevision = messages.first { $0["agent"]?.string == agent }
       let vote = round["votes"]?.array?.first { $0["agent"]?.string == agent }
       guard round["round"]?.integer ?? number < number else {
         if ownRevision != nil || vote != nil { return nil }
         continue
       }
-      positions = positions.map { old in revisions.first { $0.agent == old.agent } ?? old }
+      let standing = messages.filter { $0["refused"] == nil }.map(Position.init)
+      positions = positions.map { old in standing.first { $0.agent == old.agent } ?? old }
+      let votedFor = vote?["refused"] == nil ? vote?["answerOf"]?.string : nil
       ownAnswer =
-        positions.first { $0.agent == vote?["answerOf"]?.string } ?? ownRevision ?? ownAnswer
+        positions.first { $0.agent == votedFor } ?? standing.first { $0.agent == agent }
+        ?? ownAnswer
     }
     var answerKeys: Set = [question.key(of: ownAnswer.answer)]
     rivals = Array(
