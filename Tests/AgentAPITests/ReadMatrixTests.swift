@@ -18,6 +18,8 @@ struct ReadMatrixTests {
       guard subjects.contains(where: member.key.hasPrefix), let read = member.value["get"] else {
         return []
       }
+      // A stream's states come from the same reads.
+      if member.key.hasSuffix("/stream") { return [] }
       let path = member.key.replacing("{questionId}", with: "\(ReadScenario.question)")
       let targets =
         path.contains("{agentId}")

@@ -37,7 +37,9 @@ enum ReadScenario: CaseIterable {
 
   /// Builds the state, with or without the operations that the ledger refuses.
   func build(_ residency: TestNode.Residency, hasRefusals: Bool = true) -> TestClient {
-    let http = TestClient(over: TestNode(finalizes: true, residency: residency), finality: true)
+    let node = TestNode(
+      finalizes: true, protocolVersion: ProtocolVersion.latest, residency: residency)
+    let http = TestClient(over: node, finality: true)
     http.finality.servesAllRows = true
     let swarm = Script(node: http.node)
     swarm.prepare()
@@ -46,7 +48,7 @@ enum ReadScenario: CaseIterable {
       http.node.receive(
         refused.operations, fromPeer: 1, at: HybridTime(milliseconds: refused.at, counter: 0))
     }
-    swarm.pass(seconds: settles ? 400 : 2)
+    swarm.pass(seconds: settles ? 90 : 2)
     return http
   }
 

@@ -196,12 +196,17 @@ final class SampleLedger: LedgerBackend {
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
     let debateTables = [LiveTables.debateSchema.number, Ledger.refusedSchema.number]
-    let real = node.ledgerRows.values.filter {
-      servesAllRows || $0.table >= PanelTables.panel.number || debateTables.contains($0.table)
-    }.sorted {
-      RowCoding.key($0.values).lexicographicallyPrecedes(RowCoding.key($1.values))
-    }
-    let rows = rows + real
+    let tables = Set(
+      queries.map { query in
+        switch query {
+        case .row(let table, _), .rows(let table, _, _, _): table
+        }
+      }
+    ).filter { servesAllRows || $0 >= PanelTables.panel.number || debateTables.contains($0) }
+    let real = node.ledgerRows.values.filter { tables.contains($0.table) }
+      .map { (key: RowCoding.key($0.values), row: $0) }
+      .sorted { $0.key.lexicographicallyPrecedes($1.key) }
+    let rows = rows + real.map(\.row)
     let found = queries.map { query in
       switch query {
       case .row(let table, let key):

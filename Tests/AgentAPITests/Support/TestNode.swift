@@ -92,6 +92,7 @@ final class TestNode {
   // MARK: Storage
 
   let database = StateDatabase()
+  private let residency: Residency
   private let unloadedRows: UnloadedRows?
   /// The durable bundles, in order of arrival.
   private(set) var log: [SignedBundle] = []
@@ -119,6 +120,7 @@ final class TestNode {
     residency: Residency = .evicted
   ) {
     unloadedRows = residency == .unloaded ? UnloadedRows(database) : nil
+    self.residency = residency
     if let protocolVersion { control.protocolVersion = protocolVersion }
     node = NodeID(key: key.publicKey)
     lane = LaneID(node: node, epoch: TestNode.epoch, swarm: TestNode.swarm)
@@ -295,7 +297,10 @@ final class TestNode {
     self.ledger = ledger
     finalSummary = ledger.summary
     finalSummary.attach(unloadedRows)
-    return events + [.finality(.executed(reports)), .phases(finalSummary.questions)]
+    events.append(.finality(.executed(reports)))
+    // The machine evicts a question as soon as it learns that the ledger has settled it.
+    if residency != .resident { events.append(.phases(finalSummary.questions)) }
+    return events
   }
 
   /// Gives a node without finality the rows of a ledger that accepted every debate message.
