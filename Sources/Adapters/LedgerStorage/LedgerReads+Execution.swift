@@ -35,11 +35,16 @@ extension LedgerReads {
   /// Returns up to `limit` rows of a table in key order, starting after the key or key prefix
   /// `after`. Abridged rows are omitted.
   package func rows(
-    table: UInt16, after: [ColumnValue] = [], limit: Int
+    table: UInt16, within prefix: [ColumnValue] = [], after: [ColumnValue] = [], limit: Int
   ) throws(LedgerError) -> [Row] {
-    try rows(
-      "WHERE table_number = ? AND key > ? ORDER BY key LIMIT ?",
-      [.integer(Int64(table)), .bytes(RowCoding.key(after)), .integer(Int64(limit))])
+    // The next byte of a key is a column type tag, which is below 255.
+    let end = RowCoding.key(prefix) + [UInt8.max]
+    return try rows(
+      "WHERE table_number = ? AND key > ? AND key < ? ORDER BY key LIMIT ?",
+      [
+        .integer(Int64(table)), .bytes(RowCoding.key(prefix + after)), .bytes(end),
+        .integer(Int64(limit)),
+      ])
   }
 
   /// Returns all rows of a table whose key starts with `prefix`, including abridged ones, in

@@ -49,11 +49,8 @@ extension LedgerReads {
         }
         return try row(table: table, key: key).map { [$0] } ?? []
       case .rows(let table, let prefix, let limit, let after):
-        let start = Row.encoded(table: table, prefix)
-        let unpackedRows = try rows(table: table, after: prefix + after, limit: limit).prefix {
-          $0.encoded.starts(with: start)
-        }
-        guard table == answerTable else { return Array(unpackedRows) }
+        let unpackedRows = try rows(table: table, within: prefix, after: after, limit: limit)
+        guard table == answerTable else { return unpackedRows }
         let startKey = RowCoding.key(prefix + after)
         return try (unpackedRows + packedRows(table: table, key: prefix)).map {
           (key: RowCoding.key([$0[0], $0[1]]), row: $0)
