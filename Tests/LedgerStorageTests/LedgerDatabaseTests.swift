@@ -145,6 +145,8 @@ import Testing
       tags.map { TestTables.note(number, $0, $0.isEmpty ? nil : "é") }
     }
     #expect(found == expected)
+    let ofOne = try ledger.reads.rows(table: 2, within: [.integer(1)], limit: 100)
+    #expect(ofOne == expected.filter { $0[0] == .integer(1) })
     try ledger.close()
   }
 

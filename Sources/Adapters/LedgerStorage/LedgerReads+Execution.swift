@@ -32,8 +32,8 @@ extension LedgerReads {
     return fullRows.isEmpty ? try packedRows(table: table, key: key).first : fullRows.first
   }
 
-  /// Returns up to `limit` rows of a table in key order, starting after the key or key prefix
-  /// `after`. Abridged rows are omitted.
+  /// Returns up to `limit` rows with a key prefix in key order, starting after the key columns
+  /// `after` that follow it. Abridged rows are omitted.
   package func rows(
     table: UInt16, within prefix: [ColumnValue] = [], after: [ColumnValue] = [], limit: Int
   ) throws(LedgerError) -> [Row] {
