@@ -99,6 +99,14 @@ struct ReadMatrixTests {
     #expect(statistics["answersCounted"]?.integer == 8 && statistics["refused"]?.integer == 1)
   }
 
+  @Test func `a retried answer counts, although the live tables have its refused copy`() {
+    let http = ReadScenario.retriedAnswer.build(.evicted)
+    #expect(http.node.finalSummary.questions.refusals(of: ReadScenario.question).count == 1)
+    let answers = http.get("\(Self.question)/answers").json["answers"]?.array ?? []
+    #expect(answers.map { $0["standing"] } == ["accepted", "accepted"])
+    #expect(http.get("\(Self.question)/consensus").json["answersCounted"]?.integer == 2)
+  }
+
   @Test(arguments: [ReadScenario.refusedVote, .refusedVoteInDebate])
   func `a debate message has a standing`(scenario: ReadScenario) {
     let rounds = scenario.build(.evicted).get("\(Self.question)/rounds").json["rounds"]?.array

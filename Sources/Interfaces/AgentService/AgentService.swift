@@ -79,7 +79,7 @@ package final class AgentService {
     shared.isSuspended = false
     events.reopen()
     outcomes.reset()
-    access.clearSessionCache()
+    shared.clearCaches()
   }
 
   package var entryPolicy: EntryPolicy {

@@ -51,6 +51,12 @@ package final class SharedServices {
     reader = RowReader(backend, metrics)
   }
 
+  /// Drops what was derived from a swarm that has been reopened.
+  package func clearCaches() {
+    miscountedAnswers.invalidate()
+    access.clearSessionCache()
+  }
+
   var isServing: Bool { !isSuspended && !isStopping }
 
   /// Whether this node takes part in a ledger that settles questions.

@@ -133,17 +133,11 @@ extension QuestionHandler {
     }
   }
 
-  /// Computes an outcome. During a debate, it first looks up the refused messages, which unlike
-  /// refused answers are not in memory.
   private func tentativeOutcome(of question: QuestionSummary) throws(APIProblem) -> Deferred<
     [DecidedQuestion]
   > {
-    let id = question.question
-    guard questions.ledgerLifecycle(of: id)?.phase == .debating else {
-      return try outcomes(of: [question])
-    }
-    return try questions.refusals(among: [id]).then { refusals throws(APIProblem) in
-      if let messages = refusals[id]?.rows.messages { outcomes.exclude(messages, from: id) }
+    try questions.outcomeCorrection(of: question.question).then { correction throws(APIProblem) in
+      if let correction { outcomes.apply(correction, to: question.question) }
       return try outcomes(of: [question])
     }
   }

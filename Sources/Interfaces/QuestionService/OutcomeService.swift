@@ -25,8 +25,8 @@ package final class OutcomeService {
   package private(set) var decisions = Decisions()
   /// Evicted answers that were loaded for an outcome.
   private var answerCache = AnswerCache()
-  /// The messages that the ledger has refused, of the debates that are in progress.
-  private var refusedMessages: [QuestionID: Set<DebateSlot>] = [:]
+  /// The latest corrections of the few unsettled questions that have any.
+  private var corrections: [QuestionID: OutcomeCorrection] = [:]
   var estimates = Estimates()
 
   package init(_ shared: SharedServices) {
@@ -41,7 +41,7 @@ package final class OutcomeService {
     decisions.queue.removeWaiting()
     decisions.cache = OutcomeCache()
     answerCache = AnswerCache()
-    refusedMessages = [:]
+    corrections = [:]
     estimates.last = nil
   }
 
@@ -83,17 +83,13 @@ package final class OutcomeService {
 
   /// Returns a posted question's current answers, including evicted ones if they are cached.
   func input(of question: QuestionID) -> OutcomeInput? {
-    let input = reader.outcomeInput(of: question)?.reusing(answerCache[question])
-    guard let messages = refusedMessages[question] else { return input }
-    return input?.without(messages: messages)
+    reader.outcomeInput(of: question, corrections[question])?.reusing(answerCache[question])
   }
 
-  /// Leaves messages out of the outcomes of a debate, until it settles.
-  func exclude(_ messages: Set<DebateSlot>, from question: QuestionID) {
-    refusedMessages = refusedMessages.filter {
-      reader.ledgerLifecycle(of: $0.key)?.phase == .debating
-    }
-    refusedMessages[question] = messages
+  /// Applies a correction to the outcomes of a question, until it settles.
+  func apply(_ correction: OutcomeCorrection, to question: QuestionID) {
+    corrections = corrections.filter { !reader.isSettled($0.key) }
+    corrections[question] = correction
   }
 
   private func cache(_ snapshot: DecidedQuestion, _ input: OutcomeInput) {

@@ -82,8 +82,8 @@ package struct Correlation: Sendable {
 }
 
 /// The questions that correlations are based on, as the table `mine`. The cost does not grow with
-/// history: they are those of an agent's latest 256 answers among the latest 4,096 questions, unless
-/// they have more than 1,000 answers.
+/// history: they are those of an agent's latest 256 answers among the latest 4,096 questions,
+/// unless they have more than 1,000 answers.
 private let correlatedAnswers = """
   WITH recent AS MATERIALIZED (
     SELECT question, time FROM question ORDER BY time DESC LIMIT 4096),

@@ -15,6 +15,8 @@ enum ReadScenario: CaseIterable {
   case settled
   /// An answer to an open question stakes more than its agent has.
   case unfundedAnswer
+  /// An answer to an open question arrives from a partition, after its retry was accepted.
+  case retriedAnswer
   /// Three agents answered "yes" in a partition, while the question closed on the other side.
   case refusedAnswers
   /// A debate has ended, and a vote from a partition arrives.
@@ -33,7 +35,9 @@ enum ReadScenario: CaseIterable {
   static func token(of agent: Int) -> String { "the-token-of-the-agent-with-number-\(agent)" }
 
   /// Whether the question ends, so that it can leave memory.
-  var settles: Bool { ![.open, .unfundedAnswer, .refusedVoteInDebate].contains(self) }
+  var settles: Bool {
+    ![.open, .unfundedAnswer, .retriedAnswer, .refusedVoteInDebate].contains(self)
+  }
 
   /// Builds the state, with or without the operations that the ledger refuses.
   func build(_ residency: TestNode.Residency, hasRefusals: Bool = true) -> TestClient {
@@ -72,6 +76,8 @@ enum ReadScenario: CaseIterable {
       return ([.tick(Tick())], start)
     case .unfundedAnswer:
       return ([swarm.answer(id, "yes", by: 2, stake: 1 << 39)], start + 1_500)
+    case .retriedAnswer:
+      return ([swarm.answer(id, "no", by: 1)], start + 1_000)
     case .refusedAnswers:
       return ((2...4).map { swarm.answer(id, "yes", by: $0) }, start + 1_500)
     case .rivalTruth:

@@ -69,9 +69,12 @@ extension QuestionReader {
     -> Deferred<[ReconciledAnswer]>
   {
     let question = progress.question
-    guard isSettled(question.question), !rows.isEmpty else {
+    let isSettled = isSettled(question.question)
+    guard isSettled || needsLedgerRows(question.question), !rows.isEmpty else {
       return .now(rows.map { judge($0, unsettledStanding(of: $0, to: progress), question) })
     }
+    // A debate starts only once no reveal is accepted any more.
+    let isPastAnswers = isSettled || progress.lifecycle.phase == .debating
     let queries = rows.map {
       FinalQuery.answer(question.question, $0.agent).and(.refusal(of: $0.stamp))
     }
@@ -82,7 +85,8 @@ extension QuestionReader {
         if let accepted, !accepted.isHidden || row.isHidden {
           return judge(accepted, .accepted, question)
         }
-        return judge(row, code.map(Standing.init) ?? .late, question)
+        let unexecutedStanding: Standing = isPastAnswers ? .late : .pending
+        return judge(row, code.map(Standing.init) ?? unexecutedStanding, question)
       }
     }
   }

@@ -14,14 +14,16 @@ extension QuestionReader {
     -> Deferred<[ReconciledMessage]>
   {
     try read(.messages(on: id, after: after, limit: limit)).then { rows throws(APIProblem) in
-      guard shared.finality != nil, !rows.isEmpty else {
-        return .now(rows.map { ReconciledMessage(row: $0, standing: .pending) })
-      }
+      let unverified = rows.map { ReconciledMessage(row: $0, standing: .pending) }
+      guard shared.finality != nil, !rows.isEmpty else { return .now(unverified) }
       // Decided before the read, which then has all that the ledger will ever accept.
       let unexecutedStanding: Standing = isSettled(id) ? .late : .pending
       let queries = rows.map { FinalQuery.message(at: DebateSlot($0)).and(.refusal(of: $0.stamp)) }
-      return try readFinal(.all(queries)).map { finalRows in
-        zip(rows, finalRows).map { row, ledger in
+      let lookup = Deferred.attempt { () throws(APIProblem) in try readFinal(.all(queries)) }
+      return try lookup.map { result in
+        // A node without a readable ledger still serves what it holds.
+        guard case .success(let finalRows) = result else { return unverified }
+        return zip(rows, finalRows).map { row, ledger in
           let (accepted, code) = ledger
           if let accepted { return ReconciledMessage(row: accepted, standing: .accepted) }
           return ReconciledMessage(

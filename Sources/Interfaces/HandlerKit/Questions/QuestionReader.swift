@@ -40,11 +40,13 @@ package struct QuestionReader: TableReader {
     let hasExpiredAny = backend.finalSummary.retention.lastExpiryHeight > 0
     if hasExpiredAny, expiry(of: id) != nil { return nil }
     guard var question = posted(id) else { return nil }
-    for (agent, _) in ledgerQuestions.refusals(of: id) where question.passes > 0 {
+    let refusals = ledgerQuestions.refusals(of: id)
+    for (agent, _) in refusals where question.passes > 0 {
       if backend.lookUp({ $0.answerKey(id, agent) }) == .pass { question.passes -= 1 }
     }
     return ledgerQuestions.corrected(question) { agent in
-      backend.lookUp { $0.answer(id, agent) }?.isCounted ?? false
+      if let refusal = refusals[agent], refusal.isReplaced { return false }
+      return backend.lookUp { $0.answer(id, agent) }?.isCounted ?? false
     }
   }
 
@@ -103,11 +105,40 @@ package struct QuestionReader: TableReader {
 
   /// Returns the input of a question's outcome, without the answers that the ledger refused while
   /// it was open.
-  package func outcomeInput(of id: QuestionID) -> OutcomeInput? {
+  package func outcomeInput(of id: QuestionID, _ correction: OutcomeCorrection?) -> OutcomeInput? {
+    guard var input = backend.lookUp({ $0.outcomeInput(of: id) }) else { return nil }
+    var refusals = ledgerQuestions.refusals(of: id)
+    if let correction {
+      for agent in correction.retriedAgents { refusals[agent] = nil }
+      input = input.without(messages: correction.refusedMessages)
+    }
+    input = input.without(refusals)
     let records = backend.finalSummary.records
-    let input = backend.lookUp { $0.outcomeInput(of: id) }?
-      .without(ledgerQuestions.refusals(of: id))
-    return records.hasDiverged && !isSettled(id) ? input?.weighed(by: records) : input
+    return records.hasDiverged && !isSettled(id) ? input.weighed(by: records) : input
+  }
+
+  /// Looks up what the refusals in memory do not tell about an unsettled question. Returns `nil`
+  /// if they tell all, or if the ledger cannot be read.
+  package func outcomeCorrection(of id: QuestionID) throws(APIProblem) -> Deferred<
+    OutcomeCorrection?
+  > {
+    guard needsLedgerRows(id) else { return .now(nil) }
+    let replaced = ledgerQuestions.refusals(of: id).filter(\.value.isReplaced).map(\.key)
+    let lookup = Deferred.attempt { () throws(APIProblem) in try refusals(among: [id]) }
+    return try lookup.map { result in
+      guard case .success(let refusals) = result, let rows = refusals[id]?.rows else { return nil }
+      return OutcomeCorrection(
+        retriedAgents: replaced.filter { !rows.replacedAgents.contains($0) },
+        refusedMessages: rows.messages)
+    }
+  }
+
+  /// Whether an unsettled question may have refusals that memory does not describe: of debate
+  /// messages and reveals, or of an answer of which the ledger has another copy.
+  func needsLedgerRows(_ id: QuestionID) -> Bool {
+    guard shared.finality != nil else { return false }
+    return ledgerQuestions.inProgress[id]?.phase == .debating
+      || ledgerQuestions.refusals(of: id).contains(where: \.value.isReplaced)
   }
 
   // MARK: Errors
@@ -132,6 +163,18 @@ package struct QuestionReader: TableReader {
         .notFound,
         "question \(id) not found on this node; if it was posted on another node, retry shortly")
   }
+}
+
+/// The differences between the ledger's rows and its refusals in memory, for an unsettled question.
+package struct OutcomeCorrection {
+  /// The agents whose refused answer equals their accepted one, as after a retry at another node.
+  fileprivate let retriedAgents: [AgentID]
+  fileprivate let refusedMessages: Set<DebateSlot>
+}
+
+extension RefusedAnswer {
+  /// Whether it was refused because the ledger has accepted another answer of its agent.
+  fileprivate var isReplaced: Bool { code == ResultCode.exists.rawValue }
 }
 
 extension SharedServices {

@@ -3,7 +3,7 @@ internal import Operations
 internal import Primitives
 internal import Records
 internal import SwarmQueries
-package import SwarmState
+internal import SwarmState
 
 /// The live rows of one question that the ledger has refused.
 ///
@@ -13,7 +13,7 @@ package struct RefusedRows: Sendable {
   private(set) var answers: [StoredAnswer] = []
   /// The authors of `answers` from whom the ledger has accepted a different answer.
   private(set) var replacedAgents: Set<AgentID> = []
-  package private(set) var messages: Set<DebateSlot> = []
+  private(set) var messages: Set<DebateSlot> = []
 
   /// Compares the live rows with the ledger's. O(rows), so it runs on a worker thread.
   init(of question: QuestionID, in live: any RowSource, ledger: ExecutedRows, isSettled: Bool)
