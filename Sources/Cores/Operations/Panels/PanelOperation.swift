@@ -38,9 +38,9 @@ package enum PanelOperation: OperationBody {
       .define(panel), .consult(request), .contribute(contribution),
       .resolve(ConsultationResolution()),
     ]
-    // order: `keys` is a struct.
     panel.policy = .init()
     request.options = .init()
+    // order: `keys` is a struct.
     contribution.keys = .init()
     return original + [
       .define(panel), .consult(request), .contribute(contribution),

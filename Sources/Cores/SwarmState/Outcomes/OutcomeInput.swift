@@ -60,10 +60,10 @@ package struct OutcomeInput: Sendable {
   }
 
   /// Returns a copy without the debate messages that the ledger refused.
-  package func without(messages: Set<DebateSlot>) -> OutcomeInput {
+  package func without(messages slots: Set<DebateSlot>) -> OutcomeInput {
     var input = self
-    input.refusedMessages = messages
-    input.version.refusedMessageCount = messages.count
+    input.refusedMessages = slots
+    input.version.refusedMessageCount = slots.count
     return input
   }
 
