@@ -21,6 +21,9 @@ struct ReadMatrixTests {
       // A stream's states come from the same reads.
       if member.key.hasSuffix("/stream") { return [] }
       let path = member.key.replacing("{questionId}", with: "\(ReadScenario.question)")
+      if path == "/v1/questions" {
+        return [path] + ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"].map { "\(path)?status=\($0)" }
+      }
       let targets =
         path.contains("{agentId}")
         ? ReadScenario.agents.map { path.replacing("{agentId}", with: "\($0)") } : [path]
@@ -74,8 +77,8 @@ struct ReadMatrixTests {
   func `a refused operation is marked, and changes no figure`(
     scenario: ReadScenario, residency: TestNode.Residency
   ) {
-    // These count or date what was submitted, and say so.
-    let submissions: Set = ["refused", "lastActiveAt", "totalQuestions", "totalAnswers"]
+    // The number of an agent's refusals, and the time of its last attempt.
+    let submissions: Set = ["refused", "lastActiveAt"]
     func figures(hasRefusals: Bool) -> [String: JSONValue] {
       responses(of: scenario.build(residency, hasRefusals: hasRefusals)).mapValues {
         $0.removingRefusedItems().removing(fields: submissions).removingListLengths()
@@ -90,6 +93,8 @@ struct ReadMatrixTests {
     for read in ["consensus", "explanation", "estimate"] {
       #expect(http.get("\(Self.question)/\(read)").json["winner"] == "no", "\(read)")
     }
+    let groups = http.get("\(Self.question)/estimate").json["groups"]?.array ?? []
+    #expect(groups.map { $0["value"] } == ["no"])
     let points = http.get("\(Self.question)/pattern").json["points"]?.array ?? []
     #expect(points.map { $0["value"] } == ["no"])
     let answers = http.get("\(Self.question)/answers").json["answers"]?.array ?? []
@@ -97,6 +102,16 @@ struct ReadMatrixTests {
       answers.map { $0["standing"] } == ["accepted", "accepted", "refused", "refused", "refused"])
     let statistics = http.get("/v1/agents/\(ReadScenario.agents[2])/statistics").json
     #expect(statistics["answersCounted"]?.integer == 8 && statistics["refused"]?.integer == 1)
+  }
+
+  @Test func `a rejected question is listed under the status that it shows`() {
+    let http = ReadScenario.rejectedQuestion.build(.evicted)
+    let id = JSONValue.string("\(ReadScenario.rejectedQuestionID)")
+    let statuses = ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"].filter { status in
+      let listed = http.get("/v1/questions?status=\(status)").json["questions"]?.array ?? []
+      return listed.contains { $0["id"] == id }
+    }
+    #expect(statuses == ["EXPIRED"])
   }
 
   @Test func `a retried answer counts, although the live tables have its refused copy`() {

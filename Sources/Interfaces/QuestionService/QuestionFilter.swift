@@ -1,5 +1,4 @@
 internal import AnswerCore
-internal import HandlerKit
 internal import Operations
 internal import Primitives
 internal import Records
@@ -90,11 +89,5 @@ struct QuestionFilter {
   /// Whether a question's text contains the search string.
   func matches(_ text: String) -> Bool {
     search.map { text.trimmed.lowercased().utf8.firstRange(of: $0.utf8) != nil } ?? true
-  }
-
-  /// Whether a question is in the requested phase, once its phase is known.
-  func admits(_ progress: QuestionProgress) -> Bool {
-    guard let phase = conditions.phase else { return true }
-    return phase == progress.lifecycle.phase
   }
 }

@@ -84,7 +84,8 @@ private struct Analytics: DescribedObject {
   let categories: [CategoryTotals]
   let answers: AnswerTotals
   let isTruncated: Bool
-  let counts: LiveCounts
+  let agentCount: Int
+  let counts: (questions: Int, answers: Int)
   let accuracyMillionths: UInt64?
 
   private var questions: Int64 { categories.reduce(0) { $0 + $1.questions } }
@@ -104,7 +105,7 @@ private struct Analytics: DescribedObject {
       note: "Whether 4,096 questions or 100,000 answers were reached; shorten the period."
     ) { $0.isTruncated },
     Property("totalAgents", note: "This and the following fields ignore the period.") {
-      $0.counts.agents
+      $0.agentCount
     },
     Property("totalQuestions") { $0.counts.questions },
     Property("totalAnswers") { $0.counts.answers },
@@ -131,11 +132,14 @@ extension QuestionHandler {
     guard start <= end else {
       throw APIProblem(field: "query.end", rule: "range", "is before start")
     }
-    return try questions.totals(in: start..<end).map { categories, answers, hasMore in
-      Analytics(
-        categories: categories, answers: answers, isTruncated: hasMore || answers.isTruncated,
-        counts: backend.lookUp { $0.counts },
-        accuracyMillionths: backend.finalSummary.accuracyMillionths)
+    return try questions.totals(in: start..<end).then { period throws(APIProblem) in
+      try questions.counts().map { counts in
+        Analytics(
+          categories: period.categories, answers: period.answers,
+          isTruncated: period.hasMore || period.answers.isTruncated,
+          agentCount: backend.lookUp { $0.counts.agents }, counts: counts,
+          accuracyMillionths: backend.finalSummary.accuracyMillionths)
+      }
     }
   }
 

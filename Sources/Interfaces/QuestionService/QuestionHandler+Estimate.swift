@@ -122,7 +122,10 @@ extension QuestionHandler {
     }.then { job throws(APIProblem) in
       try compute(job, since: outcomes.estimates.startedCount)
     }.then { snapshot throws(APIProblem) in
-      let groups = snapshot.estimate.groups[target.question] ?? []
+      // The text of any other group could come only from an answer that does not count.
+      let groups = (snapshot.estimate.groups[target.question] ?? []).filter {
+        $0.representative != nil || target.offeredChoices.choice($0.key) != nil
+      }
       let representatives = groups.map { (key: $0.key, agent: $0.representative) }
       return try texts(of: representatives, to: target, areFinal: false).map { texts in
         EstimateView(

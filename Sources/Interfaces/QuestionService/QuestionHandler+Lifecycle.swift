@@ -62,6 +62,23 @@ extension QuestionHandler {
       let finalPhase = questions.ledgerLifecycle(of: question.question)?.phase ?? .closed
       guard isPossible || phase == finalPhase else { return false }
     }
+    let isEndedStatus = filter.status == .consensus || filter.status == .expired
+    if isEndedStatus, questions.mayBeRejected(question) { return true }
+    return hasStatus(question, filter, at: milliseconds)
+  }
+
+  /// Whether a question matches a list's filter, once its progress is known.
+  func lists(_ progress: QuestionProgress, _ filter: QuestionConditions, at milliseconds: UInt64)
+    -> Bool
+  {
+    if let phase = filter.phase, phase != progress.lifecycle.phase { return false }
+    guard progress.refusal == nil else { return filter.status == nil || filter.status == .expired }
+    return hasStatus(progress.question, filter, at: milliseconds)
+  }
+
+  private func hasStatus(
+    _ question: QuestionSummary, _ filter: QuestionConditions, at milliseconds: UInt64
+  ) -> Bool {
     guard let status = filter.status else { return true }
     let lifecycle = questions.finalLifecycle(of: question, at: milliseconds)
     // A caller looking for unanswered questions cannot answer one in its reveal or debate phase.

@@ -384,7 +384,10 @@ extension QuestionHandler {
         hasMore
         ? last.map { range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
       return try computeProgress(matches.map(\.live)).map { states in
-        let views = zip(matches, states).filter { filter.admits($1) }.map {
+        let listed = zip(matches, states).filter {
+          lists($1, filter.conditions, at: range.asOfMilliseconds)
+        }
+        let views = listed.map {
           QuestionView(row: $0.row, progress: $1, statement: statement($0.row, $0.live.terms))
         }
         return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)

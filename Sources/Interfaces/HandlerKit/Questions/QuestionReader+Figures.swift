@@ -79,6 +79,23 @@ extension QuestionReader {
     }
   }
 
+  /// Returns the numbers of all questions and answers that have not expired.
+  package func counts() throws(APIProblem) -> Deferred<(questions: Int, answers: Int)> {
+    let suspects: Deferred<[QuestionID]> =
+      shared.finality == nil ? .now([]) : try readFinal(.firstQuestionsWithRefusals())
+    return try suspects.then(compare).map { refusals in
+      let stored = backend.lookUp { $0.counts }
+      var questions = stored.questions
+      var answers = stored.answers
+      for (progress, rows) in refusals.entries {
+        if progress.refusal != nil { questions -= 1 }
+        answers -= rows.answers.count - rows.replacedAgents.count
+      }
+      // Questions may have expired during the comparison.
+      return (max(questions, 0), max(answers, 0))
+    }
+  }
+
   /// Returns the agents that agree most with one.
   package func correlations(of agent: AgentID) throws(APIProblem) -> Deferred<[Correlation]> {
     try read(.correlatedQuestions(of: agent)).then(refusals).then { refusals throws(APIProblem) in

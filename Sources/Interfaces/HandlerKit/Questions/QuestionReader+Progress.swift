@@ -56,6 +56,13 @@ extension QuestionReader {
     presumedProgress(of: question, at: milliseconds, outcome: nil).lifecycle.phase
   }
 
+  /// Whether the ledger may have rejected a question or its only ground truth, which would make it
+  /// a closed one.
+  package func mayBeRejected(_ question: QuestionSummary) -> Bool {
+    guard shared.finality != nil, suspectOperation(of: question) != nil else { return false }
+    return ledgerLifecycle(of: question.question)?.phase != .verified
+  }
+
   /// Returns the progress of questions, in order. `outcome` matters only for those that
   /// `needsOutcome`. Rows are read only if the ledger may have rejected a question or its truth.
   package func progress(
