@@ -75,7 +75,7 @@ struct NodeDoctor {
   func examine(storedData: Bool) -> [CheckResult] {
     var results = [configurationCheck, processCheck, permissions, disk, clock, descriptors]
     if process != nil {
-      results.append(peers)
+      if let memberStatus { results.append(peers(memberStatus.peers)) }
     } else if admissionStatus == nil {
       results.append(ports)
     }
@@ -127,7 +127,7 @@ struct NodeDoctor {
   /// shown, but is no finding.
   private var swarms: [CheckResult] {
     guard process == nil else {
-      return (status?.protection ?? []).map {
+      return (memberStatus?.protection ?? []).map {
         CheckResult(
           "swarm", "\($0.name): " + ([$0.summary] + $0.warnings).joined(separator: "; "),
           $0.problems)
@@ -200,8 +200,14 @@ struct NodeDoctor {
       findings)
   }
 
-  private var peers: CheckResult {
-    let peers = status?.peers ?? []
+  /// The status of a node that still belongs to its cluster. A removed one reaches no peer, which
+  /// says nothing about them.
+  private var memberStatus: StatusView? {
+    let isRemoved = status?.conditions?.contains { $0.name == "removed" } ?? false
+    return isRemoved ? nil : status
+  }
+
+  private func peers(_ peers: [StatusView.Peer]) -> CheckResult {
     let disconnected = peers.filter { !$0.isConnected }
     return CheckResult(
       "peers", "\(peers.count - disconnected.count) of \(peers.count) are connected",
