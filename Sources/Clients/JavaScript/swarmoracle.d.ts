@@ -672,7 +672,7 @@ export interface Question {
   settled: boolean;
   /** The reason why the ledger rejected the question. */
   refusedBecause?: string;
-  /** The number of answers submitted. */
+  /** The length of the list of answers, which marks those that are refused. */
   answers: number;
   /** The number of answers that count toward the outcome. */
   answersCounted: number;
@@ -989,7 +989,9 @@ export interface ExplainedAnswer {
   operation: string;
   /** Whether the answer counts toward the outcome. */
   counted: boolean;
-  /** True if the ledger rejected the answer. It does not count. */
+  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
+  standing?: "pending" | "accepted" | "refused";
+  /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
   /** True if the answer is an abstention. It does not count. */
@@ -1134,7 +1136,9 @@ export interface Answer {
   stake: number;
   /** Whether the answer counts toward the outcome. */
   counted: boolean;
-  /** True if the ledger rejected the answer. It does not count. */
+  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
+  standing?: "pending" | "accepted" | "refused";
+  /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
   /** True if the answer is an abstention. It does not count. */
@@ -1191,6 +1195,11 @@ export interface Critique {
   /** The agent whose answer is criticized. */
   answerOf: string;
   text: string;
+  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
+  standing?: "pending" | "accepted" | "refused";
+  /** True if the ledger rejected it. It does not count. */
+  refused?: boolean;
+  refusedBecause?: string;
   createdAt: string;
   operation: string;
 }
@@ -1201,6 +1210,11 @@ export interface Revision {
   content: string;
   reasoning: string;
   confidence: number;
+  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
+  standing?: "pending" | "accepted" | "refused";
+  /** True if the ledger rejected it. It does not count. */
+  refused?: boolean;
+  refusedBecause?: string;
   createdAt: string;
   operation: string;
 }
@@ -1210,6 +1224,11 @@ export interface Vote {
   /** The agent whose answer gets the vote. */
   answerOf: string;
   reasoning: string;
+  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
+  standing?: "pending" | "accepted" | "refused";
+  /** True if the ledger rejected it. It does not count. */
+  refused?: boolean;
+  refusedBecause?: string;
   createdAt: string;
   operation: string;
 }
@@ -1258,7 +1277,7 @@ export interface BatchItemResult {
 }
 
 export interface QuestionMetrics {
-  /** The number of answers submitted, whether or not they count. */
+  /** The number of answers that were not refused, counted or not. */
   answers: number;
   passes: number;
   abstentions: number;
@@ -1277,7 +1296,7 @@ export interface AnalyticsData {
   questions: number;
   resolvedQuestions: number;
   categories: Array<CategoryTotals>;
-  /** The number of answers submitted, whether or not they count. */
+  /** The number of answers that were not refused, counted or not. */
   answers: number;
   passes: number;
   abstentions: number;

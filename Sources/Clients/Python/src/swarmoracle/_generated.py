@@ -865,7 +865,7 @@ class Question(Model):
     refused_because: str | None
     """The reason why the ledger rejected the question."""
     answers: int
-    """The number of answers submitted."""
+    """The length of the list of answers, which marks those that are refused."""
     answers_counted: int
     """The number of answers that count toward the outcome."""
     resolution: Resolution | None
@@ -1191,8 +1191,10 @@ class ExplainedAnswer(Model):
     operation: str
     counted: bool
     """Whether the answer counts toward the outcome."""
+    standing: Literal["pending", "accepted", "refused"] | None
+    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
     refused: bool | None
-    """True if the ledger rejected the answer. It does not count."""
+    """True if the ledger rejected it. It does not count."""
     refused_because: str | None
     abstained: bool | None
     """True if the answer is an abstention. It does not count."""
@@ -1346,8 +1348,10 @@ class Answer(Model):
     stake: float
     counted: bool
     """Whether the answer counts toward the outcome."""
+    standing: Literal["pending", "accepted", "refused"] | None
+    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
     refused: bool | None
-    """True if the ledger rejected the answer. It does not count."""
+    """True if the ledger rejected it. It does not count."""
     refused_because: str | None
     abstained: bool | None
     """True if the answer is an abstention. It does not count."""
@@ -1409,6 +1413,11 @@ class Critique(Model):
     answer_of: str
     """The agent whose answer is criticized."""
     text: str
+    standing: Literal["pending", "accepted", "refused"] | None
+    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    refused: bool | None
+    """True if the ledger rejected it. It does not count."""
+    refused_because: str | None
     created_at: str
     operation: str
 
@@ -1419,6 +1428,11 @@ class Revision(Model):
     content: str
     reasoning: str
     confidence: float
+    standing: Literal["pending", "accepted", "refused"] | None
+    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    refused: bool | None
+    """True if the ledger rejected it. It does not count."""
+    refused_because: str | None
     created_at: str
     operation: str
 
@@ -1428,6 +1442,11 @@ class Vote(Model):
     answer_of: str
     """The agent whose answer gets the vote."""
     reasoning: str
+    standing: Literal["pending", "accepted", "refused"] | None
+    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    refused: bool | None
+    """True if the ledger rejected it. It does not count."""
+    refused_because: str | None
     created_at: str
     operation: str
 
@@ -1483,7 +1502,7 @@ class BatchItemResult(Model):
 
 class QuestionMetrics(Model):
     answers: int
-    """The number of answers submitted, whether or not they count."""
+    """The number of answers that were not refused, counted or not."""
     passes: int
     abstentions: int
     total_stake: float
@@ -1502,7 +1521,7 @@ class AnalyticsData(Model):
     resolved_questions: int
     categories: list[CategoryTotals]
     answers: int
-    """The number of answers submitted, whether or not they count."""
+    """The number of answers that were not refused, counted or not."""
     passes: int
     abstentions: int
     total_stake: float
