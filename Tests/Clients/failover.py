@@ -168,8 +168,8 @@ class OtherFeatures(Calls):
             nodes = json.loads((old.directory / "cluster.json").read_text())["nodes"]
             old.run("swarm", "create", self.swarm, "--hosts", ",".join(node["id"] for node in nodes))
             for swarm in "main", self.swarm:
-                for setting in ("reads", "token"), ("registration", "operator"), ("retentionSeconds", 30):
-                    old.operator(swarm=swarm).call(dict, "PUT", f"/v1/settings/{setting[0]}", body={"value": setting[1]})
+                for name, value in ("reads", "token"), ("registration", "operator"), ("retentionSeconds", 30):
+                    old.operator(swarm=swarm).call(dict, "PUT", f"/v1/settings/{name}", body={"value": value})
             run("backup", "create", "swarm", "--all", "--to", "archives")
         run("cluster", "up", "4", "--dir", "new", "--from", "archives", "--all", "--encrypt", "--detach")
         run("cluster", "down", "--dir", "new")
