@@ -83,7 +83,7 @@ PHASES = [
         Stage("recovery", f"{SUITE} recovery", SAME),
         Stage("restores", f"{SUITE} restores", SAME),
         Stage("membership", f"{SUITE} membership", SAME),
-        Stage("failover", f"{SUITE} failover", "{} Table.test_isolated Table.test_behind_a_proxy Rule Programs"),
+        Stage("failover", f"{SUITE} failover", "{} Table.test_isolated Table.test_behind_a_proxy Rule"),
         Stage("embedded", f"{SUITE} embedded", SAME),
         Stage("shared-state", f"{SUITE} shared_state", SAME),
         Stage("signed", f"{SUITE} signed", SAME),
