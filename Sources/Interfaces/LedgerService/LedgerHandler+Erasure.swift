@@ -96,7 +96,7 @@ extension LedgerHandler {
     // Sinks still have a question that has expired.
     if questions.expiry(of: id) == nil {
       _ = try questions.load(for: context)
-      guard questions.ledgerLifecycle(of: id)?.isOver != false else {
+      if let lifecycle = questions.ledgerLifecycle(of: id), !lifecycle.isOver {
         throw APIProblem(.notSettled, "question \(id) is not settled; close it first")
       }
     }

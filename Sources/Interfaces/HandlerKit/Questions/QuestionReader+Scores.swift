@@ -90,7 +90,7 @@ extension QuestionReader {
     }
   }
 
-  /// Drops the questions that have expired, and if `comparing` finds the answers anew.
+  /// Rebuilds the cache if `comparing`, and otherwise only removes its expired questions.
   private func refreshMiscountedAnswers(comparing: Bool) throws(APIProblem) -> Deferred<Void> {
     let expiryHeight = backend.finalSummary.retention.lastExpiryHeight
     var records = backend.finalSummary.records

@@ -181,9 +181,13 @@ extension PanelPrompt {
       || text.first == "." || startsWithOption
     // The type `short` is for names, whose case varies.
     guard form == nil else { return hasArgument }
+    func isCamelCase(_ word: some StringProtocol) -> Bool {
+      guard let initial = word.first else { return false }
+      return initial.isLowercase && word.contains(where: \.isUppercase)
+    }
     let hasIdentifier =
       pairs.contains { $0 == "." && $1.isLowercase }
-      || words.contains { $0[$0.startIndex].isLowercase && $0.contains(where: \.isUppercase) }
+      || words.contains(where: isCamelCase)
     // A command starts in lower case, and a unit such as MB follows a number.
     let first = text.first ?? " "
     let mayBeCommand =

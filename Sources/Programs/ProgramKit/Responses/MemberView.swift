@@ -15,7 +15,7 @@ package struct MemberView: ResponseDecodable, Sendable {
   package let apiAddress: String
   /// Whether it is connected to the responding node, or is that node.
   package let isReachable: Bool
-  /// What the responding node's failure detector reports, such as `alive`.
+  /// Its state in the responding node's failure detector, such as `alive`.
   package let state: String
   /// Whether it is a Raft voter now, which follows `role` with a delay.
   package let votes: Bool

@@ -46,8 +46,9 @@ extension RetentionDriver {
 
   /// Whether the live tables can take a page. They must have applied all that the ledger has.
   private var canApplyPage: Bool {
-    !liveTables.isReading && !swarm.isStorageBacklogged
-      && !swarm.withMachine { $0.isExpiring || $0.tables.hasDuePostponed }
+    guard !liveTables.isReading, !swarm.isStorageBacklogged else { return false }
+    let isMachineBusy = swarm.withMachine { $0.isExpiring || $0.tables.hasDuePostponed }
+    return !isMachineBusy
   }
 
   /// The greatest height whose removals a snapshot in progress allows.
