@@ -361,11 +361,14 @@ package final class APIClient {
     var timeouts: [Int: Int] = [:]
     // The errors since the last backoff, in the order of the nodes tried.
     var roundErrors: [any Error] = []
+    // The first of them that is more than a node's advice to use another.
+    var roundCause: (any Error)?
     let isRepeatable = method == "GET" || headers.contains { $0.name == "Idempotency-Key" }
     while true {
       let timeout = retryPolicy.attemptMilliseconds(
         afterTimeouts: timeouts[preferredIndex, default: 0], remaining: backoff.remaining)
       var isStalled = false
+      var isDeclined = false
       let error: any Error
       switch try attempt(method, path, body, headers, &course, timeoutMilliseconds: timeout) {
       case .success(let response):
@@ -378,6 +381,7 @@ package final class APIClient {
         if mayRepeat, try follows(&course, after: refusal, lastOffer) { continue }
         error = refusal
         isStalled = Self.reportsStalledDisk(response.body)
+        isDeclined = course.isDeclined(refusal.status, by: lastOffer)
       case .failure(let failure):
         if failure.reason == .timedOut { timeouts[preferredIndex, default: 0] += 1 }
         error = failure
@@ -394,9 +398,11 @@ package final class APIClient {
       guard action != .final else { throw error }
       recordRetry(error, action, &course)
       roundErrors.append(error)
+      if !isDeclined { roundCause = roundCause ?? error }
       if action == .leave && roundErrors.count < endpoints.count { continue }
-      guard backoff.wait() else { throw roundErrors[0] }
+      guard backoff.wait() else { throw roundCause ?? roundErrors[0] }
       roundErrors = []
+      roundCause = nil
     }
   }
 

@@ -82,13 +82,18 @@ package struct FailoverCourse {
     if kind == "no-finality", preference.prefersQuorum {
       return stepWithoutFinality(at: node, cluster: offer?.cluster)
     }
-    guard status == 503 || status == 504, let offer, !required.isSubset(of: offer.levels) else {
+    guard let offer, isDeclined(status, by: offer), moveCount < Self.surveysMax else {
       return .proceed
     }
-    guard moveCount < Self.surveysMax else { return .proceed }
     let next = choose(from: node, offering: offer, &preference)
     if next == node { stayCount += 1 } else { moveCount += 1 }
     return .retry(at: next)
+  }
+
+  /// Whether a response is from a node that lacks a level which the last attempt required.
+  package func isDeclined(_ status: Int, by offer: NodeOffer?) -> Bool {
+    guard status == 503 || status == 504, let offer else { return false }
+    return !required.isSubset(of: offer.levels)
   }
 
   /// Returns the node at which to reopen a stream after a keep-alive; `nil` if it should stay open.
