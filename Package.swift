@@ -348,8 +348,8 @@ let interfaces: [Target] = [
   module(
     "SwarmQueries", in: "Interfaces",
     [
-      "AnswerCore", "ExecutionCore", "Operations",
-      "Primitives", "Records", "SwarmState", "Wire", "PanelCore",
+      "AnswerCore", "ExecutionCore", "JSONText", "Operations", "PanelCore", "Primitives", "Records",
+      "SwarmState", "Wire",
     ]),
 ]
 

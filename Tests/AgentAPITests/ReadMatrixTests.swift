@@ -87,6 +87,19 @@ struct ReadMatrixTests {
     expectEqual(figures(hasRefusals: true), figures(hasRefusals: false))
   }
 
+  /// Version 6 has no index of refusals, and version 7 no count of each agent's.
+  @Test(
+    arguments: [ReadScenario.refusedAnswers, .rivalTruth, .rejectedQuestion], [6, 7] as [UInt16])
+  func `a refusal under an earlier protocol version changes no figure`(
+    scenario: ReadScenario, version: UInt16
+  ) {
+    func figures(hasRefusals: Bool) -> [String: JSONValue] {
+      let http = scenario.build(.evicted, hasRefusals: hasRefusals, protocolVersion: version)
+      return responses(of: http).mapValues { $0.removingRefusedItems().removingListLengths() }
+    }
+    expectEqual(figures(hasRefusals: true), figures(hasRefusals: false))
+  }
+
   @Test(arguments: TestNode.Residency.allCases)
   func `answers from a partition do not turn a settled no into yes`(residency: TestNode.Residency) {
     let http = ReadScenario.refusedAnswers.build(residency)

@@ -20,6 +20,8 @@ package struct FinalSummary: Sendable {
   package private(set) var panels = PanelDirectory()
   /// The agents' histories, and the track records that replace live ones.
   package internal(set) var records = FinalRecords()
+  /// The questions with refused operations.
+  package internal(set) var refusals = RefusalLog()
   /// The state of retention.
   package internal(set) var retention = Retention()
   /// The agents of a signed swarm.

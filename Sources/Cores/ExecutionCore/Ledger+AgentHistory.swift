@@ -47,16 +47,21 @@ extension Ledger {
       {
         return
       }
-      updateHistory(of: agent) { $0.refused += 1 }
+      countRefusal(against: agent)
     case .resolve(let resolution):
       // The live tables grade by it if its stamp is the smaller one.
       guard authorize(resolution.resolver, .resolve) == .accepted,
         question(resolution.question)?.phase == .verified
       else { return }
-      updateHistory(of: FinalRecords.everyone) { $0.refused += 1 }
+      countRefusal(against: FinalRecords.everyone)
     // open set: no other operation is graded.
     default: break
     }
+  }
+
+  private mutating func countRefusal(against agent: AgentID) {
+    summary.records.markDiverged(agent)
+    updateHistory(of: agent) { $0.refused += 1 }
   }
 
   mutating func publishRecords() {

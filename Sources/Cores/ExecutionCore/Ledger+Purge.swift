@@ -1,5 +1,5 @@
 internal import Merkle
-internal import Operations
+package import Operations
 internal import PanelCore
 internal import Primitives
 package import Records
@@ -129,7 +129,8 @@ extension Ledger {
 }
 
 extension OperationStamp {
-  var positionColumns: [ColumnValue] {
+  /// The key of its operation in the ledger's tables.
+  package var positionColumns: [ColumnValue] {
     [.bytes(lane.digest.bytes), .integer(Int64(bitPattern: number)), .integer(Int64(index))]
   }
 }

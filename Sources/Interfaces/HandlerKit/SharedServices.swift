@@ -19,7 +19,7 @@ package final class SharedServices {
   package let metrics = CompatibilityMetrics()
   package let panels = PanelActivity()
   /// A cache of `QuestionReader`.
-  var miscountedAnswers = MiscountedAnswers()
+  var refusalTotals = RefusalTotals()
   /// The swarm's tag in consistency tokens.
   package let positionTag: UInt64?
   package private(set) lazy var writer = LaneWriter(
@@ -53,7 +53,7 @@ package final class SharedServices {
 
   /// Drops what was derived from a swarm that has been reopened.
   package func clearCaches() {
-    miscountedAnswers.invalidate()
+    refusalTotals.invalidate()
     access.clearSessionCache()
   }
 

@@ -25,7 +25,7 @@ package final class OutcomeService {
   package private(set) var decisions = Decisions()
   /// Evicted answers that were loaded for an outcome.
   private var answerCache = AnswerCache()
-  /// The latest corrections of the few unsettled questions that have any.
+  /// The latest corrections of the few questions that have any and no stored decision.
   private var corrections: [QuestionID: OutcomeCorrection] = [:]
   var estimates = Estimates()
 
@@ -86,9 +86,9 @@ package final class OutcomeService {
     reader.outcomeInput(of: question, corrections[question])?.reusing(answerCache[question])
   }
 
-  /// Applies a correction to the outcomes of a question, until it settles.
+  /// Applies a correction to the outcomes of a question, until its decision is stored.
   func apply(_ correction: OutcomeCorrection, to question: QuestionID) {
-    corrections = corrections.filter { !reader.isSettled($0.key) }
+    corrections = corrections.filter { !reader.hasDecision(on: $0.key) }
     corrections[question] = correction
   }
 

@@ -210,7 +210,7 @@ extension QuestionHandler {
     let inputs = job.questions.compactMap { question in
       let ledgerView = job.refusals[question.question]?.progress.question ?? question
       return outcomes.input(of: question.question).map {
-        (reading: job.refusals.remove(from: $0), truth: ledgerView.resolution?.key)
+        (reading: questions.correct($0, by: job.refusals), truth: ledgerView.resolution?.key)
       }
     }
     outcomes.estimates.isRunning = true

@@ -161,7 +161,7 @@ extension FinalQuery<RecordedOutcome?> {
 extension FinalQuery<UInt32?> {
   /// The result code of an operation that the ledger rejected.
   package static func refusal(of stamp: OperationStamp) -> FinalQuery {
-    FinalQuery(Ledger.refusedSchema, key: ExecutedRows.position(of: stamp)) {
+    FinalQuery(Ledger.refusedSchema, key: stamp.positionColumns) {
       row throws(RestoreError) in
       UInt32(clamping: try row.values.integer(4))
     }

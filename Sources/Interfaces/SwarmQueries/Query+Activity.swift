@@ -108,20 +108,26 @@ extension Query<AnswerTotals> {
   private static func totals(
     of questions: String, _ values: [ColumnValue], _ excluded: ExcludedRows
   ) -> Query {
-    let stands = excluded.admitsAnswer(in: "a")
+    let stands = excluded.admitsAnswer
+    let key = excluded.column(.key)
     return Query(
       """
+      WITH \(excluded.replacementTable.sql)
       SELECT count(*), count(DISTINCT agent), coalesce(sum(passed), 0),
         coalesce(sum(abstained), 0), coalesce(sum(stake), 0),
         CAST(coalesce(avg(confidence) FILTER (WHERE shown AND NOT passed AND NOT abstained), 0)
           AS INTEGER),
         CAST(coalesce(avg(delay), 0) AS INTEGER)
       FROM (
-        SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained, stake, confidence,
-          content <> '' AS shown, max((a.time >> 16) - (q.time >> 16), 0) AS delay
-        FROM (\(questions)) q CROSS JOIN answer a ON a.question = q.question
+        SELECT agent, \(key) = hex(?) AS passed, \(key) = hex(?) AS abstained,
+          \(excluded.column(.stake)) AS stake, \(excluded.column(.confidence)) AS confidence,
+          \(excluded.column(.content)) <> '' AS shown,
+          max((\(excluded.column(.time)) >> 16) - (q.time >> 16), 0) AS delay
+        FROM (\(questions)) q CROSS JOIN answer ON answer.question = q.question \(excluded.join)
         WHERE \(stands.sql) LIMIT \(AnswerTotals.countMax))
-      """, [.id(AnswerKey.pass), .id(AnswerKey.abstention)] + values + stands.parameters
+      """,
+      excluded.replacementTable.parameters + [.id(AnswerKey.pass), .id(AnswerKey.abstention)]
+        + values + stands.parameters
     ) { row throws(RestoreError) in
       try AnswerTotals(
         count: row.integer(0), agents: row.integer(1), passes: row.integer(2),

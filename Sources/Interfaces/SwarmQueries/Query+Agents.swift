@@ -85,14 +85,14 @@ package struct Correlation: Sendable {
 /// history: they are those of an agent's latest 256 answers among the latest 4,096 questions,
 /// unless they have more than 1,000 answers.
 private let correlatedAnswers = """
-  WITH recent AS MATERIALIZED (
+  recent AS MATERIALIZED (
     SELECT question, time FROM question ORDER BY time DESC LIMIT 4096),
   latest AS MATERIALIZED (
-    SELECT answer.question AS question, answer.agent AS agent, answer.answer_key AS answer_key
+    SELECT answer.question AS question, answer.agent AS agent
     FROM recent CROSS JOIN answer ON answer.question = recent.question AND answer.agent = ?
     WHERE answer.value <> '' OR answer.content <> '' ORDER BY recent.time DESC LIMIT 256),
   mine AS MATERIALIZED (
-    SELECT question, agent, answer_key FROM latest WHERE 1000 >= (
+    SELECT question, agent FROM latest WHERE 1000 >= (
       SELECT count(*) FROM (
         SELECT 1 FROM answer WHERE answer.question = latest.question LIMIT 1001)))
   """
@@ -100,7 +100,7 @@ private let correlatedAnswers = """
 extension Query<QuestionID> {
   /// The questions that `correlations` reads.
   package static func correlatedQuestions(of agent: AgentID) -> Query {
-    Query("\(correlatedAnswers) SELECT question FROM mine", [.id(agent)]) {
+    Query("WITH \(correlatedAnswers) SELECT question FROM mine", [.id(agent)]) {
       row throws(RestoreError) in try row.identifier(0)
     }
   }
@@ -111,26 +111,26 @@ extension Query<Correlation> {
   /// questions. Answers are equal if their canonical keys are. Chance agreement is the probability
   /// that two randomly drawn answers to the question are equal.
   package static func correlations(of agent: AgentID, without excluded: ExcludedRows) -> Query {
-    let stands = excluded.admitsAnswer(in: "answer")
-    let ownStands = excluded.admitsAnswer(in: "mine")
+    let stands = excluded.admitsAnswer
     return Query(
       """
-      \(correlatedAnswers),
+      WITH \(excluded.replacementTable.sql), \(correlatedAnswers),
+      given AS MATERIALIZED (
+        SELECT answer.question AS question, answer.agent AS agent, answer.agent = mine.agent AS own,
+          \(excluded.column(.key)) AS answer_key
+        FROM mine CROSS JOIN answer ON answer.question = mine.question \(excluded.join)
+        WHERE \(stands.sql)),
       groups AS (
-        SELECT answer.question AS question, count(*) AS size
-        FROM mine JOIN answer ON answer.question = mine.question
-        WHERE \(ownStands.sql) AND \(stands.sql) GROUP BY answer.question, answer.answer_key),
+        SELECT question, count(*) AS size, max(answer_key) FILTER (WHERE own) AS own_key
+        FROM given GROUP BY question, answer_key),
       chance AS MATERIALIZED (
-        SELECT question, 1000000 * sum(size * size) / (sum(size) * sum(size)) AS share
-        FROM groups GROUP BY question)
-      SELECT answer.agent, count(*), sum(answer.answer_key = mine.answer_key), sum(chance.share)
-      FROM mine JOIN answer ON answer.question = mine.question
-      JOIN chance ON chance.question = mine.question
-      WHERE answer.agent <> ? AND \(stands.sql) GROUP BY answer.agent HAVING count(*) >= 8
-      ORDER BY 1000000 * sum(answer.answer_key = mine.answer_key) - sum(chance.share) DESC,
-        answer.agent LIMIT 64
-      """,
-      [.id(agent)] + ownStands.parameters + stands.parameters + [.id(agent)] + stands.parameters
+        SELECT question, max(own_key) AS own_key,
+          1000000 * sum(size * size) / (sum(size) * sum(size)) AS share
+        FROM groups GROUP BY question HAVING max(own_key) IS NOT NULL)
+      SELECT agent, count(*), sum(answer_key = own_key), sum(share)
+      FROM given JOIN chance USING (question) WHERE NOT own GROUP BY agent HAVING count(*) >= 8
+      ORDER BY 1000000 * sum(answer_key = own_key) - sum(share) DESC, agent LIMIT 64
+      """, excluded.replacementTable.parameters + [.id(agent)] + stands.parameters
     ) { row throws(RestoreError) in
       Correlation(
         agent: try row.identifier(0), commonQuestions: try row.integer(1),

@@ -2,6 +2,7 @@ import AnswerCore
 import Crypto
 import ExecutionCore
 import JSONText
+import NodeCore
 import Operations
 import Primitives
 import Records
@@ -17,6 +18,12 @@ enum ReadScenario: CaseIterable {
   case unfundedAnswer
   /// An answer to an open question arrives from a partition, after its retry was accepted.
   case retriedAnswer
+  /// An agent's "yes" to an open question arrives from a partition, after its later "no".
+  case replacedAnswer
+  /// The same, after the question has ended.
+  case replacedAnswerAfterEnd
+  /// A debate is in its second round, and an agent's other, earlier vote for the first arrives.
+  case replacedVote
   /// Three agents answered "yes" in a partition, while the question closed on the other side.
   case refusedAnswers
   /// A debate has ended, and a vote from a partition arrives.
@@ -36,13 +43,16 @@ enum ReadScenario: CaseIterable {
 
   /// Whether the question ends, so that it can leave memory.
   var settles: Bool {
-    ![.open, .unfundedAnswer, .retriedAnswer, .refusedVoteInDebate].contains(self)
+    ![.open, .unfundedAnswer, .retriedAnswer, .replacedAnswer, .replacedVote, .refusedVoteInDebate]
+      .contains(self)
   }
 
   /// Builds the state, with or without the operations that the ledger refuses.
-  func build(_ residency: TestNode.Residency, hasRefusals: Bool = true) -> TestClient {
-    let node = TestNode(
-      finalizes: true, protocolVersion: ProtocolVersion.latest, residency: residency)
+  func build(
+    _ residency: TestNode.Residency, hasRefusals: Bool = true,
+    protocolVersion: UInt16 = ProtocolVersion.latest
+  ) -> TestClient {
+    let node = TestNode(finalizes: true, protocolVersion: protocolVersion, residency: residency)
     let http = TestClient(over: node, finality: true)
     http.finality.servesAllRows = true
     let swarm = Script(node: http.node)
@@ -60,24 +70,29 @@ enum ReadScenario: CaseIterable {
   private func play(_ swarm: Script) -> (operations: [SwarmOperation], at: UInt64) {
     let id = Self.question
     let start = swarm.node.wallMilliseconds
-    if self == .refusedVote || self == .refusedVoteInDebate {
+    if [.refusedVote, .refusedVoteInDebate, .replacedVote].contains(self) {
       swarm.send([swarm.ask(id, seconds: 10, rounds: self == .refusedVote ? 1 : 2)])
       swarm.send([swarm.answer(id, "no", by: 0), swarm.answer(id, "yes", by: 1)])
       swarm.pass { $0.phase == .debating }
       let inFirstRound = swarm.node.wallMilliseconds
+      swarm.pass(seconds: 1)
       swarm.send([swarm.vote("no", of: 0, by: 0)])
       swarm.pass { $0.phase != .debating || $0.round == 2 }
+      if self == .replacedVote { return ([swarm.vote("yes", of: 1, by: 0)], inFirstRound) }
       return ([swarm.vote("yes", of: 1, by: 2), swarm.vote("yes", of: 1, by: 3)], inFirstRound)
     }
     swarm.send([swarm.ask(id, seconds: 60, closeAfter: settles ? 2 : 0)])
     swarm.send([swarm.answer(id, "no", by: 0), swarm.answer(id, "no", by: 1)])
+    if settles { swarm.pass { $0.isOver } }
     switch self {
-    case .open, .settled, .refusedVote, .refusedVoteInDebate:
+    case .open, .settled, .refusedVote, .refusedVoteInDebate, .replacedVote:
       return ([.tick(Tick())], start)
     case .unfundedAnswer:
       return ([swarm.answer(id, "yes", by: 2, stake: 1 << 39)], start + 1_500)
     case .retriedAnswer:
       return ([swarm.answer(id, "no", by: 1)], start + 1_000)
+    case .replacedAnswer, .replacedAnswerAfterEnd:
+      return ([swarm.answer(id, "yes", by: 1)], start + 500)
     case .refusedAnswers:
       return ((2...4).map { swarm.answer(id, "yes", by: $0) }, start + 1_500)
     case .rivalTruth:
@@ -140,8 +155,11 @@ private struct Script {
   func ask(
     _ id: QuestionID, seconds: UInt64, closeAfter: UInt32 = 0, rounds: UInt8 = 0, reward: UInt64 = 0
   ) -> SwarmOperation {
-    let policy = QuestionPolicy(closeAfterAnswers: closeAfter, boundsWeights: true)
-    var terms = QuestionTerms(form, policy: policy)
+    let version = node.machine.tables.protocolVersion
+    let policy = QuestionPolicy(
+      closeAfterAnswers: closeAfter, boundsWeights: version >= AnswerFormat.wholeAnswerVersion)
+    var terms = QuestionTerms(
+      form, policy: version >= QuestionPolicy.protocolVersion ? policy : nil)
     terms.rounds = rounds
     terms.rewardMillionths = reward
     return .ask(

@@ -36,6 +36,7 @@ package struct OutcomeInput: Sendable {
   fileprivate var refusals = RefusedAnswers()
   /// Debate messages to exclude. Used only for lookup.
   fileprivate var refusedMessages: Set<DebateSlot> = []
+  fileprivate var substitutes = Substitutes()
   fileprivate(set) var finalRecords = FinalRecords()
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
@@ -67,6 +68,14 @@ package struct OutcomeInput: Sendable {
     return input
   }
 
+  /// Returns a copy with the rows that the ledger accepted in place of refused ones.
+  package func with(_ substitutes: Substitutes) -> OutcomeInput {
+    var input = self
+    input.substitutes = substitutes
+    input.version.substituteChecksum = substitutes.checksum
+    return input
+  }
+
   /// Returns a copy with the ledger's track records where the live ones count refused operations.
   /// The ledger must not have this question's ground truth.
   package func weighed(by records: FinalRecords) -> OutcomeInput {
@@ -94,7 +103,7 @@ package struct OutcomeInput: Sendable {
   package func explain() -> ExplainedOutcome {
     switch location {
     case .memory: explain(countedInMemory)
-    case .cached(let answers): explain(withoutRefused(answers))
+    case .cached(let answers): explain(corrected(answers))
     case .storage: preconditionFailure("a decision needs evicted answers")
     }
   }
@@ -110,20 +119,22 @@ package struct OutcomeInput: Sendable {
   func counted(
     reading source: some RowSource, into loadedAnswers: inout [CountedAnswers]
   ) throws -> CountedAnswers {
-    if case .cached(let answers) = location { return withoutRefused(answers) }
+    if case .cached(let answers) = location { return corrected(answers) }
     guard case .storage(let evicted) = location else { return countedInMemory }
     let stored = try source.answers(to: question)
     guard stored.list.count == evicted.count, stored.checksum == evicted.checksum,
       let counted = counted(stored, evicted)
     else { throw AnswersChanged(question: question, checksum: evicted.checksum) }
     loadedAnswers.append(counted)
-    return withoutRefused(counted)
+    return corrected(counted)
   }
 
-  private func withoutRefused(_ answers: CountedAnswers) -> CountedAnswers {
-    if refusals.isEmpty { return answers }
+  private func corrected(_ answers: CountedAnswers) -> CountedAnswers {
     var answers = answers
-    answers.list.removeAll { refusals.contains(agents[Int($0.agent)].agent) }
+    if !refusals.isEmpty {
+      answers.list.removeAll { refusals.contains(agents[Int($0.agent)].agent) }
+    }
+    substitutes.add(to: &answers)
     return answers
   }
 
@@ -183,17 +194,16 @@ package struct OutcomeInput: Sendable {
       preconditionFailure("a decision needs evicted answers")
     }
     var counted: [(agent: UInt32, answer: AnswerEntry)] = []
-    for (agent, answer) in answers
-    where answer.standing.contains(.counted) && !refusals.contains(agents[Int(agent)].agent) {
+    for (agent, answer) in answers where answer.standing.contains(.counted) {
       counted.append((agent, answer))
     }
     counted.sort { $0.answer.stamp.precedes($1.answer.stamp, lanes) }
-    return CountedAnswers(
+    let live = CountedAnswers(
       question: question, version: nil,
       list: counted.map { agent, answer in
         CountedAnswers.Answer(
           agent: agent, key: answer.key, spelling: answer.spelling, standing: answer.standing,
-          words: answer.words)
+          words: answer.words, time: answer.stamp.time)
       }, messages: messages.map { ($0.key, $0.value) },
       // order: this maps an optional; no hash table is iterated.
       texts: texts.map { texts in
@@ -202,6 +212,7 @@ package struct OutcomeInput: Sendable {
             + messages.compactMap { $0.key.kind == .revision ? $0.value.key : nil })
             .map { ($0, texts[$0]) })
       })
+    return corrected(live)
   }
 
   /// The delegates that have not answered yet.
@@ -221,7 +232,8 @@ package struct OutcomeInput: Sendable {
       guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
         mayAnswer(key.agent), posted.offers(message.key), message.key != .pass
       else { continue }
-      if !refusedMessages.isEmpty, refusedMessages.contains(slot(of: key)) { continue }
+      let isRefused = !refusedMessages.isEmpty && refusedMessages.contains(slot(of: key))
+      if isRefused, !substitutes.contains(key) { continue }
       lastMessages[key.agent] = message
     }
     // Indices of agents differ from node to node.
@@ -251,13 +263,7 @@ package struct OutcomeInput: Sendable {
       guard let judgement = evicted.judgement, mayAnswer(agent) else { continue }
       let standing = judgement.standing(of: answer, by: agent, before: evicted.resolutionStamp)
       guard standing.contains(.counted) else { continue }
-      counted.append(
-        (
-          CountedAnswers.Answer(
-            agent: agent, key: answer.key, spelling: answer.spelling, standing: standing,
-            words: answer.words),
-          answer.stamp
-        ))
+      counted.append((CountedAnswers.Answer(answer, by: agent, standing), answer.stamp))
     }
     counted.sort { $0.stamp < $1.stamp }
     var messages: [(DebateEntryKey, DebateEntry)] = []
@@ -268,15 +274,7 @@ package struct OutcomeInput: Sendable {
         areAgentsKnown = false
         continue
       }
-      // Decisions do not use these stamps.
-      let entry = DebateEntry(
-        key: message.key, stamp: CompactStamp(time: 0, number: 0, lane: 0, index: 0),
-        rowDigest: message.rowDigest, spelling: message.spelling, words: message.words)
-      messages.append(
-        (
-          DebateEntryKey(round: message.round, kind: message.kind, agent: agent, target: agent),
-          entry
-        ))
+      messages.append(message.position(of: agent))
     }
     messages.sort { $0.0 < $1.0 }
     return CountedAnswers(
@@ -326,6 +324,8 @@ package struct CountedAnswers: Sendable {
     let spelling: UInt16
     let standing: AnswerStanding
     let words: AnswerWords?
+    /// The raw time of its stamp.
+    let time: UInt64
   }
 
   package let question: QuestionID
@@ -334,10 +334,10 @@ package struct CountedAnswers: Sendable {
   let version: Int?
   var list: [Answer]
   /// The debate messages in key order. Whether one counts depends on its agent.
-  let messages: [(DebateEntryKey, DebateEntry)]
+  var messages: [(DebateEntryKey, DebateEntry)]
   /// The text features of all answers, counted or not, and of debate revisions, if the question
   /// asks for text. Used only for lookup.
-  let texts: [AnswerKey: TextFeatures]?
+  var texts: [AnswerKey: TextFeatures]?
 
   /// The number of answers and debate messages.
   package var count: Int { list.count + messages.count }
@@ -348,6 +348,14 @@ package struct CountedAnswers: Sendable {
     var texts: [AnswerKey: TextFeatures] = [:]
     for case (let key, let text?) in features { texts[key] = text }
     return texts
+  }
+}
+
+extension CountedAnswers.Answer {
+  init(_ answer: StoredAnswer, by agent: UInt32, _ standing: AnswerStanding) {
+    self.init(
+      agent: agent, key: answer.key, spelling: answer.spelling, standing: standing,
+      words: answer.words, time: answer.stamp.time.raw)
   }
 }
 

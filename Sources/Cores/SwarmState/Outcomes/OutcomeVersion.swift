@@ -14,6 +14,7 @@ package struct OutcomeVersion: Hashable, Sendable {
   /// The sum of the IDs of the agents whose answers the ledger refused.
   var refusalChecksum: UInt64 = 0
   var refusedMessageCount = 0
+  var substituteChecksum: UInt64 = 0
   /// See `FinalRecords.revision`.
   var finalRecords = 0
 }

@@ -57,25 +57,39 @@ package struct FinalRecords: Sendable {
   package static let everyone = AgentID(high: 0, low: 0)
 
   private var histories = ChunkedMap<AgentID, AgentHistory>()
-  private var divergedCount = 0
+  /// The agents with a refusal, which include those from before the histories counted any.
+  private var diverged = ChunkedMap<AgentID, Void>()
   /// The ledger's track records; needed only once `hasDiverged`.
   package var ledger: TrackRecords?
 
   package init() {}
 
   /// Whether any live record may differ from the ledger's for good.
-  package var hasDiverged: Bool { divergedCount > 0 }
+  package var hasDiverged: Bool { !diverged.isEmpty }
 
   /// Changes whenever a weight from `voter` may.
-  var revision: Int { ledger.map { $0.revision + divergedCount } ?? 0 }
+  var revision: Int { ledger.map { $0.revision + diverged.count } ?? 0 }
 
   /// An agent's history.
   package subscript(agent: AgentID) -> AgentHistory {
     get { histories[agent] ?? AgentHistory() }
     set {
-      if newValue.refused > 0, self[agent].refused == 0 { divergedCount += 1 }
+      if newValue.refused > 0 { markDiverged(agent) }
       histories[agent] = newValue
     }
+  }
+
+  /// Whether a ground truth was refused because its question had one.
+  package var hasRivalTruths: Bool { diverged.contains(Self.everyone) }
+
+  /// Whether an agent's live record may count a refused operation.
+  package func hasDiverged(_ agent: AgentID) -> Bool {
+    hasDiverged && (diverged.contains(agent) || hasRivalTruths)
+  }
+
+  /// Records that an agent's live record may count a refused operation.
+  package mutating func markDiverged(_ agent: AgentID) {
+    if !diverged.contains(agent) { diverged[agent] = () }
   }
 
   /// Returns the score that replaces an agent's live one, if any.
@@ -109,7 +123,6 @@ package struct FinalRecords: Sendable {
   }
 
   private func index(of agent: AgentID) -> UInt32? {
-    hasDiverged && (self[agent].refused > 0 || self[Self.everyone].refused > 0)
-      ? ledger?.agentIndexes[agent] : nil
+    hasDiverged(agent) ? ledger?.agentIndexes[agent] : nil
   }
 }

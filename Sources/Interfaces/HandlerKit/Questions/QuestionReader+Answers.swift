@@ -35,6 +35,20 @@ extension QuestionReader {
     }
   }
 
+  /// Returns live answers to a question, each replaced by the agent's accepted one if that differs.
+  package func acceptedVersions(of rows: [AnswerRow], to id: QuestionID) throws(APIProblem)
+    -> Deferred<[AnswerRow]>
+  {
+    guard !rows.isEmpty, isSettled(id) || needsLedgerRows(id) else { return .now(rows) }
+    let queries = rows.map { FinalQuery.answer(id, $0.agent) }
+    return try readFinal(.all(queries)).map { finalRows in
+      zip(rows, finalRows).map { row, accepted in
+        guard let accepted, !accepted.isHidden, accepted.key != row.key else { return row }
+        return accepted
+      }
+    }
+  }
+
   /// Grades a stored answer; see `TrueAnswer.grade`.
   package func grade(_ row: AnswerRow, by truth: ResolutionSummary, in form: AnswerFormat?) -> Bool?
   {

@@ -11,25 +11,16 @@ package import SwarmState
 /// The differences between the live tables and the ledger, for some questions.
 package struct Refusals {
   /// The few questions with a refused operation.
-  var entries: [(progress: QuestionProgress, rows: RefusedRows)] = []
+  private var entries: [(progress: QuestionProgress, rows: RefusedRows)] = []
   /// The same, in the form that queries take.
   package fileprivate(set) var excluded = ExcludedRows()
+  /// The first question that was not compared, because those before it have too many answers.
+  fileprivate(set) var firstSkipped: QuestionID?
   private var indexes: [QuestionID: Int] = [:]
 
   /// Returns a question's state in the ledger and its refused rows; `nil` if nothing is refused.
   package subscript(id: QuestionID) -> (progress: QuestionProgress, rows: RefusedRows)? {
     indexes[id].map { entries[$0] }
-  }
-
-  /// Removes the refused answers from the input of an outcome.
-  package func remove(from input: OutcomeInput) -> OutcomeInput {
-    guard let rows = self[input.question]?.rows else { return input }
-    var answers = RefusedAnswers()
-    for answer in rows.answers {
-      answers[answer.agent] = RefusedAnswer(
-        time: answer.stamp.time, code: ResultCode.closed.rawValue)
-    }
-    return input.without(answers)
   }
 
   fileprivate mutating func add(
@@ -40,7 +31,8 @@ package struct Refusals {
     entries.append((progress, rows))
     if progress.refusal != nil { excluded.add(question: id) }
     if liveTruth != nil, progress.question.resolution == nil { excluded.add(truthOf: id) }
-    for answer in rows.answers { excluded.add(answerBy: answer.agent, to: id) }
+    for answer in rows.lostAnswers { excluded.add(answerBy: answer.agent, to: id) }
+    for answer in rows.acceptedAnswers { excluded.add(replacement: answer) }
   }
 }
 
@@ -81,18 +73,35 @@ extension QuestionReader {
 
   /// Returns the numbers of all questions and answers that have not expired.
   package func counts() throws(APIProblem) -> Deferred<(questions: Int, answers: Int)> {
-    let suspects: Deferred<[QuestionID]> =
-      shared.finality == nil ? .now([]) : try readFinal(.firstQuestionsWithRefusals())
-    return try suspects.then(compare).map { refusals in
+    try refreshTotals().map {
       let stored = backend.lookUp { $0.counts }
-      var questions = stored.questions
-      var answers = stored.answers
-      for (progress, rows) in refusals.entries {
-        if progress.refusal != nil { questions -= 1 }
-        answers -= rows.answers.count - rows.replacedAgents.count
-      }
-      // Questions may have expired during the comparison.
-      return (max(questions, 0), max(answers, 0))
+      let excess = shared.refusalTotals
+      // The live tables expire a question later than the ledger, but may do so during the refresh.
+      return (
+        max(stored.questions - excess.rejectedQuestions, 0), max(stored.answers - excess.answers, 0)
+      )
+    }
+  }
+
+  /// Corrects the input of an outcome, whether or not its question has settled.
+  package func correct(_ input: OutcomeInput, by refusals: Refusals) -> OutcomeInput {
+    guard let rows = refusals[input.question]?.rows else { return input }
+    var answers = RefusedAnswers()
+    rows.add(to: &answers)
+    return input.without(answers).with(substitutes(in: rows, to: input.question))
+  }
+
+  /// Returns the authors of the refused answers that the live tables count, and in whose place the
+  /// ledger has no other.
+  func miscountedAgents(in rows: RefusedRows) -> [AgentID] {
+    rows.lostAnswers.filter { answer in backend.lookUp { $0.summary(of: answer) }.isCounted }
+      .map(\.agent)
+  }
+
+  func substitutes(in rows: RefusedRows, to id: QuestionID) -> Substitutes {
+    let answers = rows.acceptedAnswers.map { StoredAnswer($0) }
+    return backend.lookUp {
+      $0.substitutes(answers: answers, messages: rows.acceptedMessages, to: id)
     }
   }
 
@@ -107,7 +116,11 @@ extension QuestionReader {
   /// a refusal cost more.
   package func refusals(among ids: [QuestionID]) throws(APIProblem) -> Deferred<Refusals> {
     guard shared.finality != nil, !ids.isEmpty else { return .now(Refusals()) }
-    return try readFinal(.questionsWithRefusals(among: ids)).then(compare)
+    return try readFinal(.questionsWithRefusals(among: ids)).then { found throws(APIProblem) in
+      let indexed = Set(found)
+      let log = backend.finalSummary.refusals
+      return try compare(ids.filter { indexed.contains($0) || log.isUnindexed($0) })
+    }
   }
 
   /// Compares questions with the ledger, in order, up to `comparedAnswersMax` answers.
@@ -119,10 +132,11 @@ extension QuestionReader {
         defer { budget -= Int(question.answers) }
         return budget > 0
       }
-      return try progress(of: Array(questions), at: backend.wallMilliseconds).then {
+      return try lifecycles(of: Array(questions), at: backend.wallMilliseconds).then {
         states throws(APIProblem) in
         try refusedRows(of: states).map { rows in
           var refusals = Refusals()
+          refusals.firstSkipped = summaries.dropFirst(questions.count).first?.question
           for index in states.indices {
             refusals.add(states[index], rows[index], liveTruth: questions[index].resolution)
           }

@@ -32,10 +32,6 @@ package struct QuestionProgress {
 /// Question lifecycles, derived from this node's answers and from the final state. Only the ledger
 /// starts reveals and debates, and ends questions early.
 extension QuestionReader {
-  /// The usual upper bound on the time to finality. Younger operations are not checked for
-  /// rejection.
-  private static let finalityMilliseconds: UInt64 = 1_000
-
   /// Returns a question's lifecycle if the ledger, rather than the answers, determines it.
   package func finalLifecycle(of question: QuestionSummary, at milliseconds: UInt64)
     -> QuestionLifecycle?
@@ -66,6 +62,34 @@ extension QuestionReader {
   /// Returns the progress of questions, in order. `outcome` matters only for those that
   /// `needsOutcome`. Rows are read only if the ledger may have rejected a question or its truth.
   package func progress(
+    of questions: [QuestionSummary], at milliseconds: UInt64,
+    outcome: (QuestionID) -> TentativeOutcome? = { _ in nil }
+  ) throws(APIProblem) -> Deferred<[QuestionProgress]> {
+    let states = try lifecycles(of: questions, at: milliseconds, outcome: outcome)
+    let undecided = questions.filter { $0.answers > 0 && hasEndedWithoutDecision($0.question) }
+    guard !undecided.isEmpty else { return states }
+    return try states.then { states throws(APIProblem) in
+      let lookup = Deferred.attempt { () throws(APIProblem) in
+        try refusals(among: undecided.map(\.question))
+      }
+      return try lookup.map { result in
+        guard case .success(let refusals) = result else { return states }
+        return states.map { recount($0, without: refusals[$0.question.question]?.rows) }
+      }
+    }
+  }
+
+  private func recount(_ progress: QuestionProgress, without rows: RefusedRows?) -> QuestionProgress
+  {
+    guard let rows else { return progress }
+    var progress = progress
+    let miscounted = UInt32(miscountedAgents(in: rows).count)
+    progress.question.answersCounted -= min(miscounted, progress.question.answersCounted)
+    return progress
+  }
+
+  /// Returns the progress of questions, with the counts that memory has.
+  func lifecycles(
     of questions: [QuestionSummary], at milliseconds: UInt64,
     outcome: (QuestionID) -> TentativeOutcome? = { _ in nil }
   ) throws(APIProblem) -> Deferred<[QuestionProgress]> {
@@ -104,19 +128,20 @@ extension QuestionReader {
 
   /// Returns the ask or the ground truth of a question if the ledger may have rejected it.
   private func suspectOperation(of question: QuestionSummary) -> OperationStamp? {
-    func ifOverdue(_ stamp: OperationStamp) -> OperationStamp? {
-      stamp.time.milliseconds + Self.finalityMilliseconds < backend.wallMilliseconds ? stamp : nil
+    func ifExecuted(_ stamp: OperationStamp) -> OperationStamp? {
+      guard let ledger = shared.finality, ledger.hasExecuted(stamp) else { return nil }
+      return stamp
     }
     guard let lifecycle = ledgerLifecycle(of: question.question) else {
-      return ifOverdue(question.stamp)
+      return ifExecuted(question.stamp)
     }
     if lifecycle.phase == .verified {
       // Rival ground truths may differ in their aliases alone.
-      let hasRivals = backend.finalSummary.records[FinalRecords.everyone].refused > 0
+      let hasRivals = backend.finalSummary.records.hasRivalTruths
       return hasRivals || lifecycle.winner != question.resolution?.key ? question.stamp : nil
     }
-    guard lifecycle.isOver, let truth = question.resolution else { return nil }
-    return ifOverdue(truth.stamp)
+    guard let truth = question.resolution else { return nil }
+    return ifExecuted(truth.stamp)
   }
 
   private func correct(

@@ -98,6 +98,10 @@ package struct QuestionReader: TableReader {
   /// Whether the ledger has stored the decision on a question.
   package func hasDecision(on id: QuestionID) -> Bool { ledgerQuestions.hasDecision(on: id) }
 
+  /// Whether a question ended before the ledger stored decisions, so that its outcome and its counts
+  /// still come from the live tables.
+  func hasEndedWithoutDecision(_ id: QuestionID) -> Bool { isSettled(id) && !hasDecision(on: id) }
+
   /// Whether a question has as many answers as `closeAfterAnswers` allows.
   package func isFull(_ question: QuestionSummary) -> Bool {
     question.isFull(excludingCommitments: ledgerQuestions.refusals(of: question.question).count)
@@ -110,26 +114,28 @@ package struct QuestionReader: TableReader {
     var refusals = ledgerQuestions.refusals(of: id)
     if let correction {
       for agent in correction.retriedAgents { refusals[agent] = nil }
-      input = input.without(messages: correction.refusedMessages)
+      correction.rows.add(to: &refusals)
+      input = input.without(messages: correction.rows.messages)
+        .with(substitutes(in: correction.rows, to: id))
     }
     input = input.without(refusals)
     let records = backend.finalSummary.records
     return records.hasDiverged && !isSettled(id) ? input.weighed(by: records) : input
   }
 
-  /// Looks up what the refusals in memory do not tell about an unsettled question. Returns `nil`
-  /// if they tell all, or if the ledger cannot be read.
+  /// Looks up what the refusals in memory do not tell about a question without a stored decision.
+  /// Returns `nil` if they tell all, or if the ledger cannot be read.
   package func outcomeCorrection(of id: QuestionID) throws(APIProblem) -> Deferred<
     OutcomeCorrection?
   > {
-    guard needsLedgerRows(id) else { return .now(nil) }
+    guard needsLedgerRows(id) || hasEndedWithoutDecision(id) else { return .now(nil) }
     let replaced = ledgerQuestions.refusals(of: id).filter(\.value.isReplaced).map(\.key)
     let lookup = Deferred.attempt { () throws(APIProblem) in try refusals(among: [id]) }
     return try lookup.map { result in
       guard case .success(let refusals) = result, let rows = refusals[id]?.rows else { return nil }
+      let differing = rows.replacedAgents
       return OutcomeCorrection(
-        retriedAgents: replaced.filter { !rows.replacedAgents.contains($0) },
-        refusedMessages: rows.messages)
+        retriedAgents: replaced.filter { !differing.contains($0) }, rows: rows)
     }
   }
 
@@ -165,11 +171,11 @@ package struct QuestionReader: TableReader {
   }
 }
 
-/// The differences between the ledger's rows and its refusals in memory, for an unsettled question.
+/// The differences between the ledger's rows and its refusals in memory, for one question.
 package struct OutcomeCorrection {
   /// The agents whose refused answer equals their accepted one, as after a retry at another node.
   fileprivate let retriedAgents: [AgentID]
-  fileprivate let refusedMessages: Set<DebateSlot>
+  fileprivate let rows: RefusedRows
 }
 
 extension RefusedAnswer {

@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import ExecutionCore
 internal import Operations
 internal import Primitives
 internal import Records
@@ -11,9 +12,27 @@ internal import SwarmState
 /// retry at another node.
 package struct RefusedRows: Sendable {
   private(set) var answers: [StoredAnswer] = []
-  /// The authors of `answers` from whom the ledger has accepted a different answer.
-  private(set) var replacedAgents: Set<AgentID> = []
   private(set) var messages: Set<DebateSlot> = []
+  /// The different rows that the ledger has accepted in place of some of these.
+  private(set) var acceptedAnswers: [AnswerRow] = []
+  private(set) var acceptedMessages: [StoredDebateMessage] = []
+
+  /// The authors of `acceptedAnswers`.
+  var replacedAgents: Set<AgentID> { Set(acceptedAnswers.map(\.agent)) }
+
+  /// The answers in whose place the ledger has no other.
+  var lostAnswers: [StoredAnswer] {
+    let replaced = replacedAgents
+    return answers.filter { !replaced.contains($0.agent) }
+  }
+
+  /// Adds the answers to the refusals that an outcome leaves out.
+  func add(to refusals: inout RefusedAnswers) {
+    for answer in answers {
+      refusals[answer.agent] = RefusedAnswer(
+        time: answer.stamp.time, code: ResultCode.closed.rawValue)
+    }
+  }
 
   /// Compares the live rows with the ledger's. O(rows), so it runs on a worker thread.
   init(of question: QuestionID, in live: any RowSource, ledger: ExecutedRows, isSettled: Bool)
@@ -22,31 +41,36 @@ package struct RefusedRows: Sendable {
     let refusedPositions = ledger.refusedPositions
     let acceptsNoOther = isSettled && ledger.isComplete
     func isRefused(_ stamp: OperationStamp) -> Bool {
-      acceptsNoOther || refusedPositions.contains(ExecutedRows.position(of: stamp))
+      acceptsNoOther || refusedPositions.contains(stamp.positionColumns)
     }
 
-    var acceptedAnswers: [AgentID: (key: AnswerKey, isHidden: Bool)] = [:]
+    var ledgerAnswers: [AgentID: (key: AnswerKey, row: Row)] = [:]
     for row in ledger.answers {
       let answer = try AnswerRow(columns: row.values)
-      acceptedAnswers[answer.agent] = (answer.key, answer.isHidden)
+      ledgerAnswers[answer.agent] = (answer.key, row)
     }
     try live.forEachRow(of: LiveTables.answerSchema, where: .bytes(question.bytes)) { row in
       let answer = try AnswerRow(columns: row.values)
-      let accepted = acceptedAnswers[answer.agent]
-      guard accepted?.key != answer.key, isRefused(answer.stamp) else { return }
+      let rival = ledgerAnswers[answer.agent]
+      guard rival?.key != answer.key, isRefused(answer.stamp) else { return }
       answers.append(StoredAnswer(answer))
-      if let accepted, !accepted.isHidden { replacedAgents.insert(answer.agent) }
+      guard let rival else { return }
+      let accepted = try AnswerRow(columns: rival.row.values)
+      if !accepted.isHidden { acceptedAnswers.append(accepted) }
     }
 
-    var acceptedKeys: [DebateSlot: AnswerKey] = [:]
+    var ledgerMessages: [DebateSlot: (key: AnswerKey, row: Row)] = [:]
     for row in ledger.messages {
       let message = try DebateRow(columns: row.values)
-      acceptedKeys[DebateSlot(message)] = message.key
+      ledgerMessages[DebateSlot(message)] = (message.key, row)
     }
     try live.forEachRow(of: LiveTables.debateSchema, where: .bytes(question.bytes)) { row in
       let message = try DebateRow(columns: row.values)
       let slot = DebateSlot(message)
-      if acceptedKeys[slot] != message.key, isRefused(message.stamp) { messages.insert(slot) }
+      let rival = ledgerMessages[slot]
+      guard rival?.key != message.key, isRefused(message.stamp) else { return }
+      messages.insert(slot)
+      if let rival { acceptedMessages.append(try StoredDebateMessage(rival.row)) }
     }
   }
 }

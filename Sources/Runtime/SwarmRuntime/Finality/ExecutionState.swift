@@ -73,7 +73,12 @@ struct ExecutionState {
   init(
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
     authority: SigningAuthority?, snapshots: SnapshotService? = nil
-  ) throws(LedgerError) {
+  ) throws {
+    var ledger = ledger
+    try ledger.recallEarlyRefusals { lane, after, limit in
+      try database.reads.rows(
+        table: Ledger.refusedSchema.number, within: [lane], after: after, limit: limit)
+    }
     let checkpointHeight = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeCheckpointer(
       directory: database.directory,
