@@ -17,7 +17,8 @@ struct CritiqueRequest: Request {
       "answerOf", .identifier, \.answerOf, isRequired: true,
       "The ID of the agent whose answer is criticized."),
     Field(
-      "text", .text(OperationLimits.critique), \.text, isRequired: true, "The critique."),
+      "text", .text(OperationLimits.critique), \.text, isRequired: true,
+      "The critique: at least \(OperationLimits.critique.lowerBound) bytes in UTF-8."),
     .round(\.round),
   ]
 }
