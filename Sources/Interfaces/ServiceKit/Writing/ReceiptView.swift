@@ -107,7 +107,7 @@ extension ResultCode {
     case .unknownQuestion: "the operation's question was not posted"
     case .closed: "the question was closed"
     case .notAChoice: "the answer was not one of the choices"
-    case .insufficientStake: "the agent's balance was below its stake"
+    case .insufficientStake: "the agent's balance was below its stake or reward"
     case .wrongDelegates: "the question named the wrong delegates"
     case .limitReached: "there were too many panels, open consultations or exporters"
     case .expired: "retention had removed the question"
