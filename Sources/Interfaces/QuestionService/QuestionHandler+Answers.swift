@@ -83,6 +83,15 @@ extension QuestionHandler {
     let summary = try questions.load(for: context)
     try context.require(.answer)
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
+    guard isMissingFromLedger(summary) else { return try answer(request, to: summary) }
+    return try requireNotRejected(summary).then { summary throws(APIProblem) in
+      try answer(request, to: summary)
+    }
+  }
+
+  private func answer(
+    _ request: AnswerRequest, to summary: QuestionSummary
+  ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
     let posting = try posting(request.text, to: summary)
     return try balance(toStake: [posting]).then { balance throws(APIProblem) in
       try questions.storedAnswers(by: posting.agent, to: [summary.question]).then {

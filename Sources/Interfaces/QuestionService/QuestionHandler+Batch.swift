@@ -110,7 +110,22 @@ extension QuestionHandler {
   func answerMany(_ request: AnswersRequest) throws(APIProblem) -> Deferred<BatchResult> {
     guard try context.agentID() == agent.agent else { throw agentMismatch }
     try context.require(.answer)
-    let items = read(request.answers)
+    let (items, suspects) = read(request.answers)
+    guard !suspects.isEmpty else { return try answer(items, request) }
+    return try questions.progress(of: suspects, at: backend.wallMilliseconds).then {
+      states throws(APIProblem) in
+      var rejections: [QuestionID: APIProblem] = [:]
+      for state in states { rejections[state.question.question] = state.rejection }
+      let checked = items.map { item in
+        item.flatMap { posting in rejections[posting.question].map { .failure($0) } ?? item }
+      }
+      return try answer(checked, request)
+    }
+  }
+
+  private func answer(
+    _ items: [Result<AnswerPosting, APIProblem>], _ request: AnswersRequest
+  ) throws(APIProblem) -> Deferred<BatchResult> {
     // A rejected item needs no comparison with an existing answer.
     let postings = items.compactMap { try? $0.get() }
     return try balance(toStake: postings).then { balance throws(APIProblem) in
@@ -147,15 +162,21 @@ extension QuestionHandler {
     }
   }
 
-  private func read(_ items: [JSONValue]) -> [Result<AnswerPosting, APIProblem>] {
-    items.enumerated().map { index, item in
+  /// Returns the answers, and those of their questions that the ledger may have rejected.
+  private func read(_ items: [JSONValue]) -> (
+    answers: [Result<AnswerPosting, APIProblem>], suspects: [QuestionSummary]
+  ) {
+    var suspects: [QuestionSummary] = []
+    let answers = items.enumerated().map { index, item in
       Result { () throws(APIProblem) in
         let values = try AnswersRequest.Item.rule.read(item, at: "answers[\(index)]").get()
         let item = AnswersRequest.Item(values)
         let question = try questions.load(item.question)
+        if isMissingFromLedger(question) { suspects.append(question) }
         return try posting(item.text, at: index, to: question)
       }
     }
+    return (answers, suspects)
   }
 
   /// Classifies every item synchronously.

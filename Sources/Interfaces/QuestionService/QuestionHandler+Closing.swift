@@ -16,13 +16,15 @@ extension Endpoint<QuestionHandler> {
       "Closes a question before its deadline. Only the asker or the operator can close it. By"
         + " default, waits for the final outcome.", .agentOrOperator, .lane,
       policy: .write(quota: .exempt),
-      problems: [.notFound, .forbidden, .idempotencyMismatch, .notReady], QuestionHandler.close),
+      problems: [.notFound, .forbidden, .questionClosed, .idempotencyMismatch, .notReady],
+      QuestionHandler.close),
     Endpoint(
       "resolveQuestion",
       .init(.post, "/v1/questions/{questionId}/resolve", sdk: "questions.resolve"),
       "Declares a question's ground truth. Requires the resolve capability.", .agent, .lane,
       policy: .write(quota: .disk),
-      problems: [.notFound, .forbidden, .alreadyResolved, .notReady], QuestionHandler.resolve),
+      problems: [.notFound, .forbidden, .questionClosed, .alreadyResolved, .notReady],
+      QuestionHandler.resolve),
   ]
 }
 
@@ -80,6 +82,15 @@ extension QuestionHandler {
         .forbidden, "only the asker \(summary.asker) or the operator can close this question")
     }
     try backend.requireVersion(QuestionPolicy.protocolVersion, "questions can be closed")
+    guard isMissingFromLedger(summary) else { return try close(summary, as: closer) }
+    return try requireNotRejected(summary).then { summary throws(APIProblem) in
+      try close(summary, as: closer)
+    }
+  }
+
+  private func close(_ summary: QuestionSummary, as closer: AgentID?) throws(APIProblem)
+    -> Deferred<MergedResponse<ClosedQuestion, WriteReceipt>>
+  {
     var call = self
     // Only the ledger closes a question, so a lower level would promise nothing.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
@@ -146,7 +157,17 @@ extension QuestionHandler {
     guard request.correctAgents.isEmpty else {
       return try withNamedAnswers(request, to: summary).then(resolve)
     }
+    // The ledger may have refused the ground truth of the live tables, or accepted another one.
+    let needsLedger = summary.resolution != nil || isMissingFromLedger(summary)
+    guard needsLedger else { return try declare(request, for: summary) }
+    return try requireNotRejected(summary).then { summary throws(APIProblem) in
+      try declare(request, for: summary)
+    }
+  }
 
+  private func declare(
+    _ request: ResolutionRequest, for summary: QuestionSummary
+  ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
     let resolution = try resolution(request, of: summary)
     try Self.check(.resolve(resolution))
     if resolution.hasLargeAliases {

@@ -35,7 +35,7 @@ extension Endpoint<QuestionHandler> {
   ]
 
   private static let debateProblems: [ProblemKind] = [
-    .notFound, .forbidden, .noDebate, .alreadySubmitted, .idempotencyMismatch,
+    .notFound, .forbidden, .noDebate, .questionClosed, .alreadySubmitted, .idempotencyMismatch,
   ]
 }
 
@@ -111,7 +111,11 @@ extension QuestionHandler {
       if let existing { return .now(existing) }
       guard let debate, let message = messages.first, message.round == debate.round,
         now <= debate.ends
-      else { throw noDebate(on: summary, in: requestedRound, at: now) }
+      else {
+        let problem = noDebate(on: summary, in: requestedRound, at: now)
+        guard isMissingFromLedger(summary) else { throw problem }
+        return try requireNotRejected(summary).map { _ throws(APIProblem) in throw problem }
+      }
       return try complete(message, summary).then { message throws(APIProblem) in
         try Self.check(.debate(message))
         return try write(
