@@ -60,6 +60,18 @@ import Testing
     #expect(output.hasPrefix("ready, but the response to GET /ready lacks troubles[0].name;"))
   }
 
+  @Test(arguments: [
+    ("{}", "the response to GET /ready lacks status"),
+    ("<html>", "the response to GET /ready is not an object"),
+    (#"{"status":"ok"}"#, #"status in the response to GET /ready is not "ready""#),
+  ])
+  func `is not ready if the response is not a node's`(body: String, defect: String) throws {
+    let server = try FakeServer([(200, body)])
+    defer { server.stop() }
+    let (status, output, _) = tool.transcript("node", "health", "--api", server.url)
+    #expect(status == 1 && output.hasPrefix("not ready: \(defect);"), "\(output)")
+  }
+
   @Test func `is not alive when the node does not respond`() throws {
     let server = try FakeServer([(200, "{}")])
     let url = server.url

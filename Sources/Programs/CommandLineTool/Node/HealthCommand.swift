@@ -90,9 +90,11 @@ struct HealthEndpoint {
         method: "GET", url: url + path,
         timeoutMilliseconds: milliseconds)
       guard response.status == 200 else { return (false, ": \(APIRefusal(response).detail)") }
-      // Only the status code decides; the body is informational.
-      guard let body = try? JSONValue.parse(response.body) else { return (true, "") }
-      return (true, Self.details(ResponseDecoder(body, to: "GET \(path)"), warning: warning))
+      // A body that is not JSON is reported like any other that is not an object.
+      let body = (try? JSONValue.parse(response.body)) ?? .null
+      return Self.verdict(
+        ResponseDecoder(body, to: "GET \(path)"), expecting: isLive ? "alive" : "ready",
+        warning: warning)
     } catch {
       switch error.reason {
       // An untrusted certificate is no reason to restart the process.
@@ -104,6 +106,19 @@ struct HealthEndpoint {
         return (false, ": \(error)")
       }
     }
+  }
+
+  /// Judges a response with status 200, which any other server at the address could send too.
+  private static func verdict(
+    _ response: ResponseDecoder, expecting state: String, warning: (String) -> Void
+  ) -> (isHealthy: Bool, text: String) {
+    do {
+      let status: ResponseDecoder = try response.field("status")
+      _ = try status.require(status.json.string == state ? state : nil, "\"\(state)\"")
+    } catch {
+      return (false, ": \(error)")
+    }
+    return (true, details(response, warning: warning))
   }
 
   /// Returns what follows "ready". Scripts take its absence to mean that the node has caught up.
