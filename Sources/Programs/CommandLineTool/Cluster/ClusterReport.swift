@@ -187,14 +187,14 @@ package struct ClusterReport: Sendable {
     guard let frontier = node.status?.state.frontier else {
       return observer(of: node)?.status?.peers.first { $0.id == node.node.id }?.behindBundles
     }
-    let lanes = nodes.compactMap(\.status).flatMap(\.state.frontier)
+    let lanes = members.compactMap(\.status).flatMap(\.state.frontier)
     let heads = Dictionary(lanes.map { ($0.key, $0.value.integer ?? 0) }, uniquingKeysWith: max)
     return NodeState.missing(frontier, of: heads.map { JSONMember(key: $0, value: .integer($1)) })
   }
 
   /// Whether all responding nodes have the same roots; `nil` if none responded.
   package var areRootsEqual: Bool? {
-    let states = nodes.filter { !isRemoved($0) }.compactMap(\.status?.state)
+    let states = members.compactMap(\.status?.state)
     guard let first = states.first else { return nil }
     return states.allSatisfy {
       $0.lanesRoot == first.lanesRoot && $0.rowsDigest == first.rowsDigest
@@ -210,7 +210,7 @@ package struct ClusterReport: Sendable {
   /// only then a node that cannot reach a majority.
   package func observer(of node: Node) -> Node? {
     func rank(_ other: Node) -> Int { other.role == "leader" ? 0 : other.isPartitioned ? 2 : 1 }
-    let others = nodes.filter { $0.node.id != node.node.id && $0.state(of: node) != nil }
+    let others = members.filter { $0.node.id != node.node.id && $0.state(of: node) != nil }
     return others.min { left, right in
       (rank(left), -(left.term ?? 0), left.node.index)
         < (rank(right), -(right.term ?? 0), right.node.index)
@@ -223,7 +223,14 @@ package struct ClusterReport: Sendable {
   /// Whether a leader responded: only it knows which nodes were removed.
   var hasLeader: Bool { nodes.contains { $0.role == "leader" } }
 
-  func isRemoved(_ node: Node) -> Bool { removed.contains(node.node.id) }
+  /// Whether the leader or the node itself says that it was removed.
+  func isRemoved(_ node: Node) -> Bool {
+    if let status = node.status, status.isRemoved { return true }
+    return removed.contains(node.node.id)
+  }
+
+  /// The nodes that were not removed.
+  private var members: [Node] { nodes.filter { !isRemoved($0) } }
 
   private func stateCell(_ entry: Node) -> Table.Cell {
     if entry.status != nil { return .init("up", .green) }
@@ -270,9 +277,9 @@ package struct ClusterReport: Sendable {
       .joined()
   }
 
-  /// The swarms as the leader sees them, or else any node.
+  /// The swarms as the leader sees them, or else any member.
   private var protection: [ProtectionView] {
-    (nodes.filter { $0.role == "leader" } + nodes).compactMap(\.status).first?.protection ?? []
+    (members.filter { $0.role == "leader" } + members).compactMap(\.status).first?.protection ?? []
   }
 
   /// A description of the members that block the upgrade to the newest supported protocol version.
@@ -286,13 +293,16 @@ package struct ClusterReport: Sendable {
   private func short(_ digest: String?) -> String { digest.map { String($0.prefix(8)) } ?? "-" }
 
   private func verdict(_ console: Console) -> String {
-    let nodes = nodes.filter { !isRemoved($0) }
+    let nodes = members
     let responding = nodes.filter { $0.status != nil }.count
     let subject =
       responding == nodes.count
       ? "all \(responding) nodes" : "\(responding) of \(nodes.count) nodes"
     switch areRootsEqual {
-    case nil: return console.colored("no node responds", .red)
+    case nil:
+      let doesRemovedNodeRespond = self.nodes.contains { $0.status != nil }
+      return console.colored(
+        doesRemovedNodeRespond ? "no member responds" : "no node responds", .red)
     case true?:
       return console.colored(
         "\(subject): roots equal", responding == nodes.count ? .green : .yellow)

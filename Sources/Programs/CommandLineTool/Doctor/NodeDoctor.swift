@@ -200,12 +200,8 @@ struct NodeDoctor {
       findings)
   }
 
-  /// The status of a node that still belongs to its cluster. A removed one reaches no peer, which
-  /// says nothing about them.
-  private var memberStatus: StatusView? {
-    let isRemoved = status?.conditions?.contains { $0.name == "removed" } ?? false
-    return isRemoved ? nil : status
-  }
+  /// The status of a node that still belongs to its cluster.
+  private var memberStatus: StatusView? { status.flatMap { $0.isRemoved ? nil : $0 } }
 
   private func peers(_ peers: [StatusView.Peer]) -> CheckResult {
     let disconnected = peers.filter { !$0.isConnected }

@@ -34,6 +34,13 @@ package struct NodeSample: Sendable {
     self.init(
       endpoint: endpoint, nanoseconds: SystemClock.nanoseconds, status: status, metrics: text)
   }
+
+  fileprivate var decoder: ResponseDecoder { ResponseDecoder(status, to: "GET /v1/status") }
+
+  /// Whether the node knows that it was removed from its cluster.
+  fileprivate func isRemoved() throws -> Bool {
+    try ConditionView.all(in: decoder)?.contains(where: \.isRemoval) ?? false
+  }
 }
 
 /// The samples of a cluster's nodes from one round of requests.
@@ -87,8 +94,9 @@ package struct ClusterPoller {
     self.credentials = credentials
   }
 
-  /// Samples all known nodes, keeping the previous observer as long as it responds. Returns `nil`
-  /// if none responds. Throws if the credentials are rejected from the start.
+  /// Samples all known nodes, keeping the previous observer as long as it is a member and
+  /// responds. Returns `nil` if none responds. Throws if the credentials are rejected from the
+  /// start.
   package mutating func sample() throws -> ClusterSample? {
     // A TLS handshake with a busy node can outlast the refresh interval.
     try sample(milliseconds: NodeSample.timeoutMilliseconds)
@@ -110,9 +118,10 @@ package struct ClusterPoller {
         throw error
       }
     }
-    guard let observer = nodes.first(where: { $0.endpoint == lastEndpoint }) ?? nodes.first else {
-      return nil
-    }
+    // A removed node reaches no peer, which says nothing about the peers or their swarms.
+    let current = try nodes.filter { try !$0.isRemoved() }
+    let previous = current.first { $0.endpoint == lastEndpoint }
+    guard let observer = previous ?? current.first ?? nodes.first else { return nil }
     lastEndpoint = observer.endpoint
     // If the observer has gone down since its last response, some fields are missing for one round.
     let client = credentials.client(
@@ -131,9 +140,9 @@ package struct ClusterPoller {
         .map { APICredentials.url(ofMember: $0.apiAddress, listedBy: observer.endpoint) }
         .filter { !seeds.contains($0) }.prefix(ClusterPoller.discoveredMax).map(\.self)
     }
-    let status = ResponseDecoder(observer.status, to: "GET /v1/status")
+    let protection = current.isEmpty ? [] : try ProtectionView.all(in: observer.decoder)
     return ClusterSample(
       observer: observer, nodes: nodes, members: members,
-      protection: try ProtectionView.all(in: status), questions: questions)
+      protection: protection, questions: questions)
   }
 }

@@ -40,6 +40,10 @@ package struct StatusView: ResponseDecodable, Sendable {
   /// The protection of each swarm; empty before release 0.9.
   package let protection: [ProtectionView]
 
+  /// Whether the node knows that it was removed from its cluster. It then reaches no peer, which
+  /// says nothing about the peers or their swarms.
+  package var isRemoved: Bool { conditions?.contains(where: \.isRemoval) ?? false }
+
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     json = decoder.json
     id = try decoder.field("node")
@@ -82,6 +86,9 @@ package struct ConditionView: ResponseDecodable, Sendable {
   package static func all(in response: ResponseDecoder) throws(MalformedResponse) -> [Self]? {
     try response.field(ifPresent: "troubles")
   }
+
+  /// Whether it says that the node was removed from its cluster.
+  package var isRemoval: Bool { name == "removed" }
 
   /// The name, reason and remedy in one line.
   package var text: String { "\(name): \(reason); \(remedy)" }
