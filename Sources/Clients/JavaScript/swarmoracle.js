@@ -180,6 +180,8 @@ export class SwarmOracle {
     const troubles = new Map();
     let mayBeDone = false;
     let newKey;
+    // The last error with which a node responded, other than a referral.
+    let failure;
     const withKey = (error) => (secret && mayBeDone ? Object.assign(error, { [secret]: whole[secret] }) : error);
     while (true) {
       const node = this.#nodes[tries.node];
@@ -215,12 +217,15 @@ export class SwarmOracle {
       if (isUnknown && !mayRepeat) throw unknown(error, "check before you retry", key);
       mayBeDone ||= isUnknown && !isRead;
       troubles.set(node, error.message);
+      const isReferral = tries.isReferral(error);
+      if (response && !isReferral) failure = error;
+      const reported = isReferral ? (failure ?? error) : error;
       if (seeksFinality) await this.#ruleOutForFinality(tries, signal);
       const pause = await this.#failed(tries, error, signal);
       if (pause === null && seeksFinality) throw withKey(error);
       // The next call begins where this one would have gone on.
       this.#preferred = tries.node;
-      if (pause === null) throw withKey(this.#end(error, mayBeDone, key, troubles, timeout));
+      if (pause === null) throw withKey(this.#end(reported, mayBeDone, key, troubles, timeout));
       await this.#wait(pause, signal);
     }
   }
@@ -857,6 +862,12 @@ class Tries {
   get lacksLevels() {
     const { offer, required } = this.attempt;
     return Boolean(offer) && required.some((level) => !offer.levels.includes(level));
+  }
+
+  /** Whether the last node has merely declined the request because it does not meet `X-Require`. */
+  isReferral(error) {
+    if (error.kind !== "not-ready" || !this.attempt.offer) return false;
+    return this.foreign.has(this.node) || this.lacksLevels;
   }
 
   /** Whether no node has what the client has written. */

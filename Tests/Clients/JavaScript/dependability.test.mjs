@@ -17,7 +17,7 @@ const held = [200, { lease: 7, token: 9 }];
 const problem = (kind, status) => [status, { type: `/problems/${kind}`, detail: "because" }];
 const frame = (type, cursor, data) => `${cursor ? `id: ${cursor}\n` : ""}event: ${type}\ndata: ${JSON.stringify(data)}\n\n`;
 
-/** `answer` returns a status and a document, the text of a stream, or nothing to drop the connection. */
+/** `answer` returns a status, a document and headers, the text of a stream, or nothing to drop the connection. */
 async function fakeNode(t, answer, tls) {
   const requests = [];
   const server = (tls ? https : http).createServer(tls ?? {}, async (request, response) => {
@@ -27,7 +27,7 @@ async function fakeNode(t, answer, tls) {
     const reply = await answer(requests.at(-1), request.headers);
     if (reply === undefined) request.socket.destroy();
     else if (typeof reply === "string") response.writeHead(200, { "Content-Type": "text/event-stream" }).end(reply);
-    else response.writeHead(reply[0]).end(JSON.stringify(reply[1]));
+    else response.writeHead(reply[0], reply[2]).end(JSON.stringify(reply[1]));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   t.after(() => server.close().closeAllConnections());
@@ -60,6 +60,16 @@ test("a recall fails over, and its failure is not an unknown outcome", async (t)
   const [bad, good] = [await fakeNode(t, () => {}), await fakeNode(t, () => [200, { memories: [] }])];
   assert.deepEqual(await new SwarmOracle([bad.url, good.url]).memories.recall("tea"), { memories: [] });
   await assert.rejects(new SwarmOracle(bad.url).memories.recall("tea", { timeout: 500 }), { kind: "unreachable" });
+});
+
+test("a call that gives up reports a node's error rather than another's referral", async (t) => {
+  const broken = await fakeNode(t, () => problem("storage-failed", 500));
+  const cutOff = await fakeNode(t, ({ url }) => {
+    // The call's time runs out during the survey that the referral starts.
+    if (url === "/ready") t.mock.method(performance, "now", () => 1e12);
+    return [...problem("not-ready", 503), { "X-Serves": "cluster=ab, local" }];
+  });
+  await assert.rejects(new SwarmOracle([broken.url, cutOff.url]).keys.get("k"), { kind: "storage-failed" });
 });
 
 test("an attempt lasts as long as the request needs", async (t) => {

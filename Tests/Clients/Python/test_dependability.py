@@ -35,6 +35,25 @@ def in_child(function):
     return os.waitpid(child, 0)[1] == 0
 
 
+class ReferralTests(unittest.TestCase):
+    def error_at_the_end(self, *earlier):
+        """Returns the error of a call whose time runs out during the survey that a referral starts."""
+        call = _retry.Call(_retry.Nodes("a:1,b:2", None), "GET", "/v1/keys/k", None, None, None, None, 0.0, 5.0)
+        for status, document in (*earlier, problem("not-ready", 503)):
+            call.headers(0.0)
+            levels = "local" if status == 503 else "local, quorum, final, ordered"
+            call.answered(status, {"X-Serves": f"cluster=ab, {levels}"}, json.dumps(document).encode(), 0.0)
+        with self.assertRaises(swarmoracle.SwarmOracleError) as raised:
+            call.surveyed(_retry.Survey({}, 0.0, 6.0), 6.0)
+        return raised.exception.kind
+
+    def test_the_error_of_another_node_is_reported_instead(self):
+        self.assertEqual(self.error_at_the_end(problem("storage-failed", 500)), "storage-failed")
+
+    def test_it_is_reported_if_there_is_no_other_error(self):
+        self.assertEqual(self.error_at_the_end(), "not-ready")
+
+
 class ForkTests(unittest.TestCase):
     def test_a_child_opens_its_own_connection_and_leaves_the_parents_open(self):
         with FakeNode((200, {"value": "v"})) as node, SwarmOracle(node.url) as swarm:

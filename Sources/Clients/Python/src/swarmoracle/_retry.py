@@ -212,6 +212,12 @@ class Tries:
             return False
         return error.status in (503, 504) and not self._required <= self._offer.levels
 
+    def is_referral(self, error: SwarmOracleError) -> bool:
+        """Whether the node has merely declined the request because it does not meet `X-Require`."""
+        if error.kind != "not-ready" or self._offer is None:
+            return False
+        return self.node in self._foreign or not self._required <= self._offer.levels
+
     @property
     def seeks_finality(self) -> bool:
         return self._nodes.preference.prefers_quorum and len(self._ready) > 1
@@ -372,6 +378,9 @@ class Call:
             self.tries.begin_at(node)
         self.is_directed = node is not None
         self._troubles: dict[str, str] = {}
+        # The last error with which a node responded, other than a referral; and the last referral.
+        self._failure: SwarmOracleError | None = None
+        self._referral: SwarmOracleError | None = None
         self._attempt_seconds = 0.0
         self.refusal: SwarmOracleError | None = None
         """The response for which `surveyed` must be called before the next try."""
@@ -428,6 +437,10 @@ class Call:
         seeks_finality = error.kind == "no-finality" and self.tries.seeks_finality
         if not (passes(error) or seeks_finality) or is_unknown and not self._is_repeatable:
             raise error
+        if self.tries.is_referral(error):
+            self._referral = error
+        else:
+            self._failure = error
         if not self.tries.needs_survey(error):
             return self._again(error, is_unknown, now)
         self._may_be_done |= is_unknown and not self._is_read
@@ -473,6 +486,8 @@ class Call:
 
     def _end(self, last: SwarmOracleError) -> SwarmOracleError:
         """The error when time is up."""
+        if last is self._referral and self._failure is not None:
+            last = self._failure
         if self._may_be_done and last.kind != "outcome-unknown":
             error = SwarmOracleError.of("outcome-unknown", f"the write may have been applied; {last}")
             error.raw, error.status = last.raw, last.status
