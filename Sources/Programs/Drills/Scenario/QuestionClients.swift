@@ -32,6 +32,14 @@ final class QuestionClients: Sendable {
 
   var records: [QuestionRecord] { questions.value.map(\.record) }
 
+  /// The ids of the settled questions. After `finish`, those with a refused answer come first.
+  var settledIDs: [String] {
+    let settled = questions.value.filter { $0.record.settlement != nil }
+    let withRefusals = settled.filter { !$0.record.refused.isEmpty }
+    let others = settled.filter(\.record.refused.isEmpty)
+    return (withRefusals + others).map(\.id)
+  }
+
   /// Asks questions on the `load` threads from `start`, and polls for settlements on the `pollers`
   /// threads.
   func start(at start: UInt64, load: ThreadGroup, pollers: ThreadGroup) {

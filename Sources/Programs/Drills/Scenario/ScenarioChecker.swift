@@ -40,6 +40,7 @@ struct ScenarioChecker {
     verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
     verdict.check(log.history)
     for write in try missing(log.acknowledged.filter(mustSurvive)) { verdict.addLost(write) }
+    if context.kernel != nil { try checkFigures(&verdict) }
     verdict.expectations += features?.check(at: members) ?? []
     verdict.expectations += lies?.check(injector.events) ?? []
     try listConflicts(&verdict)
@@ -151,6 +152,13 @@ struct ScenarioChecker {
   }
 
   // MARK: Expectations
+
+  private func checkFigures(_ verdict: inout ControlVerdict) throws {
+    let sample = Array(questions.settledIDs.prefix(FigureAudit.sampleMax))
+    guard !sample.isEmpty else { return }
+    let audit = FigureAudit(questions: sample, nodes: members, target: injector.target)
+    verdict.expectations.append(try audit.run(context.signals))
+  }
 
   private func checkWorkload(
     _ verdict: inout ControlVerdict, _ log: ScenarioLog, during run: ClosedRange<UInt64>
