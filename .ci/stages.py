@@ -89,6 +89,7 @@ PHASES = [
         Stage("signed", f"{SUITE} signed", SAME),
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("encryption", f"{SUITE} encryption"),
+        Stage("refusals", f"{SUITE} refusals"),
         Stage("write-path", f"{SUITE} write_path"),
         Stage("disks", f"{SUITE} disks"),
         Stage("containers", 'Tests/Hosts/containers.sh "$PROGRAM"'),
