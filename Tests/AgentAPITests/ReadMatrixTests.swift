@@ -72,16 +72,17 @@ struct ReadMatrixTests {
     }
   }
 
+  /// The number of an agent's refusals, and the time of its last attempt.
+  private static let submissions: Set = ["refused", "lastActiveAt"]
+
   /// The oracle is a swarm that never got the refused operations.
   @Test(arguments: ReadScenario.allCases, TestNode.Residency.allCases)
   func `a refused operation is marked, and changes no figure`(
     scenario: ReadScenario, residency: TestNode.Residency
   ) {
-    // The number of an agent's refusals, and the time of its last attempt.
-    let submissions: Set = ["refused", "lastActiveAt"]
     func figures(hasRefusals: Bool) -> [String: JSONValue] {
       responses(of: scenario.build(residency, hasRefusals: hasRefusals)).mapValues {
-        $0.removingRefusedItems().removing(fields: submissions).removingListLengths()
+        $0.removingRefusedItems().removing(fields: Self.submissions).removingListLengths()
       }
     }
     expectEqual(figures(hasRefusals: true), figures(hasRefusals: false))
@@ -95,7 +96,9 @@ struct ReadMatrixTests {
   ) {
     func figures(hasRefusals: Bool) -> [String: JSONValue] {
       let http = scenario.build(.evicted, hasRefusals: hasRefusals, protocolVersion: version)
-      return responses(of: http).mapValues { $0.removingRefusedItems().removingListLengths() }
+      return responses(of: http).mapValues {
+        $0.removingRefusedItems().removing(fields: Self.submissions).removingListLengths()
+      }
     }
     expectEqual(figures(hasRefusals: true), figures(hasRefusals: false))
   }

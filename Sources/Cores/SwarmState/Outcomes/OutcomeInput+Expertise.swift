@@ -149,17 +149,22 @@ extension OutcomeInput {
 
   /// Returns an agent's track record on other questions.
   func record(of vote: CastVote, in counted: CountedAnswers) -> AgentRecord {
-    var record = statistics.record(of: vote.agent, in: posted.category)
-    if let ownSample = sample(by: vote, in: counted) {
-      let error = ErrorSketch.hash(question: question.high, answer: ownSample.key.high)
-      record.count(error: ownSample.isCorrect ? nil : error, times: -1)
-    }
+    var record =
+      finalRecords.record(of: agents[Int(vote.agent)].agent, in: posted.category)
+      ?? statistics.record(of: vote.agent, in: posted.category)
+    guard let ownSample = sample(by: vote, in: counted) else { return record }
+    let wrongAnswers = record.answers - record.correctAnswers
+    // After a rival ground truth, the ledger may have graded the answer otherwise.
+    guard (ownSample.isCorrect ? record.correctAnswers : wrongAnswers) > 0 else { return record }
+    let error = ErrorSketch.hash(question: question.high, answer: ownSample.key.high)
+    record.count(error: ownSample.isCorrect ? nil : error, times: -1)
     return record
   }
 
-  /// Returns the accuracy sample from an agent's first answer, if the question has ground truth.
+  /// Returns the accuracy sample from an agent's first answer, if its track record has one.
   func sample(by vote: CastVote, in counted: CountedAnswers) -> AccuracySample? {
-    vote.answer.flatMap {
+    if !isVerifiedInLedger, finalRecords.hasDiverged(agents[Int(vote.agent)].agent) { return nil }
+    return vote.answer.flatMap {
       counted.list[$0].standing.sample(counted.list[$0].key, under: accuracyUpdate)
     }
   }
@@ -171,19 +176,24 @@ extension OutcomeInput {
   {
     let count = posted.choiceKeys.count
     // All matrices are empty until the list has ground truth.
-    guard let list, list < statistics.lists.count else {
+    let isFinal = finalRecords.hasDiverged
+    guard let listStatistics = isFinal ? posted.list.flatMap(finalRecords.statistics) : liveList
+    else {
       return ConfusionTables(
         pooledCells: [UInt32](repeating: 0, count: count * count),
         truths: [UInt32](repeating: 0, count: count)
       ) { _ in nil }
     }
-    let listStatistics = statistics.lists[Int(list)]
     var common = listStatistics.pooledMatrix
     var truths = listStatistics.truthCounts
-    if let accuracyUpdate { truths[Int(accuracyUpdate.truth)] -= 1 }
-    for answer in counted.list {
-      if let cell = cell(of: answer.standing.sample(answer.key, under: accuracyUpdate)) {
-        common[cell] -= 1
+    if let accuracyUpdate, !isFinal || isVerifiedInLedger {
+      let truth = Int(accuracyUpdate.truth)
+      truths[truth] = truths[truth].lessOne()
+      for answer in counted.list {
+        guard let cell = cell(of: answer.standing.sample(answer.key, under: accuracyUpdate)) else {
+          continue
+        }
+        common[cell] = common[cell].lessOne()
       }
     }
     let offset = castVotes.startIndex
@@ -194,11 +204,20 @@ extension OutcomeInput {
 
   /// One agent's record on other questions with the same choices; `nil` if there is none.
   func table(of vote: CastVote, in counted: CountedAnswers) -> [UInt32]? {
-    guard let list, list < statistics.lists.count,
-      var cells = statistics.lists[Int(list)].matrices[vote.agent]?.cells
-    else { return nil }
-    if let cell = cell(of: sample(by: vote, in: counted)) { cells[cell] -= 1 }
+    let agent = agents[Int(vote.agent)].agent
+    let matrix =
+      finalRecords.hasDiverged(agent)
+      ? posted.list.flatMap { finalRecords.table(of: agent, for: $0) }
+      : liveList?.matrices[vote.agent]?.cells
+    guard var cells = matrix else { return nil }
+    if let cell = cell(of: sample(by: vote, in: counted)) { cells[cell] = cells[cell].lessOne() }
     return cells
+  }
+
+  /// The live statistics of the question's list of choices, if it has any.
+  private var liveList: AccuracyStatistics.ChoiceList? {
+    guard let list, list < statistics.lists.count else { return nil }
+    return statistics.lists[Int(list)]
   }
 
   /// Returns the matrix cell of an answer to this question, if it has ground truth.

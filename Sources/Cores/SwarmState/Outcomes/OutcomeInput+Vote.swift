@@ -148,13 +148,6 @@ extension OutcomeInput {
 
   /// An agent's track record on other questions.
   private func voter(_ castVote: CastVote, in counted: CountedAnswers) -> Voter {
-    if finalRecords.hasDiverged,
-      let voter = finalRecords.voter(
-        agents[Int(castVote.agent)].agent, in: posted.category, list: usesTables ? posted.list : nil
-      )
-    {
-      return voter
-    }
     var voter = Voter()
     if usesTables { voter.table = table(of: castVote, in: counted) }
 
@@ -162,7 +155,9 @@ extension OutcomeInput {
     voter.answers = record.answers
     voter.correct = record.correctAnswers
     let errors = statistics.errors[AccuracyStatistics.key(of: castVote.agent, in: posted.category)]
-    voter.errors = errors?.record ?? ErrorRecord()
+    voter.errors =
+      finalRecords.errors(of: agents[Int(castVote.agent)].agent, in: posted.category)
+      ?? errors?.record ?? ErrorRecord()
     sample(by: castVote, in: counted)?.count(in: &voter.errors, question: question, times: -1)
     return voter
   }

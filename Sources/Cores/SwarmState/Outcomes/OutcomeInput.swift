@@ -38,6 +38,8 @@ package struct OutcomeInput: Sendable {
   fileprivate var refusedMessages: Set<DebateSlot> = []
   fileprivate var substitutes = Substitutes()
   fileprivate(set) var finalRecords = FinalRecords()
+  /// Whether `finalRecords` count this question's ground truth.
+  fileprivate(set) var isVerifiedInLedger = false
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
   package var isEvicted: Bool { if case .storage = location { true } else { false } }
@@ -77,9 +79,9 @@ package struct OutcomeInput: Sendable {
   }
 
   /// Returns a copy with the ledger's track records where the live ones count refused operations.
-  /// The ledger must not have this question's ground truth.
-  package func weighed(by records: FinalRecords) -> OutcomeInput {
+  package func weighed(by records: FinalRecords, isVerified: Bool) -> OutcomeInput {
     var input = self
+    input.isVerifiedInLedger = isVerified
     input.finalRecords = records
     input.version.finalRecords = records.revision
     return input
@@ -154,11 +156,14 @@ package struct OutcomeInput: Sendable {
   /// Decides a question of an earlier protocol version, see `AnswerWeight`.
   private func weighByScores(_ answers: [CountedAnswers.Answer]) -> ExplainedOutcome {
     let weighedAnswers = answers.map { answer in
-      let score = readSnapshot?.scores[answer.agent] ?? agents[Int(answer.agent)].score
+      let entry = agents[Int(answer.agent)]
+      let finalScore = finalRecords.score(of: entry.agent)
+      let score = finalScore ?? readSnapshot?.scores[answer.agent] ?? entry.score
+      let own: AnswerStanding = finalScore == nil || isVerifiedInLedger ? answer.standing : []
+      let resolved = score.resolvedAnswers.lessOne(if: own.contains(.resolved))
+      let correct = score.correct.lessOne(if: own.contains(.correct))
       return WeighedAnswer(
-        key: answer.key,
-        resolved: score.resolvedAnswers - (answer.standing.contains(.resolved) ? 1 : 0),
-        correct: score.correct - (answer.standing.contains(.correct) ? 1 : 0),
+        key: answer.key, resolved: resolved, correct: min(correct, resolved),
         spelling: answer.spelling)
     }
     let outcome = TentativeOutcome.decide(
@@ -412,4 +417,10 @@ extension LiveTables {
     indexes.questions[question].map { questions[Int($0)].checksum } ?? stored(question)?.totals
       .checksum ?? 0
   }
+}
+
+extension UInt32 {
+  /// Takes a question's own answer out of a count. The ledger's count may lack it, after a rival
+  /// ground truth.
+  func lessOne(if isIncluded: Bool = true) -> UInt32 { isIncluded && self > 0 ? self - 1 : self }
 }

@@ -106,20 +106,27 @@ package struct FinalRecords: Sendable {
     }
   }
 
-  /// Returns the voter that replaces an agent's live one, with its confusion matrix for `list`.
-  func voter(_ agent: AgentID, in topic: QuestionCategory, list: ChoiceListID?) -> Voter? {
-    guard let index = index(of: agent), let ledger else { return nil }
-    var voter = Voter()
-    let record = ledger.statistics.record(of: index, in: topic)
-    voter.answers = record.answers
-    voter.correct = record.correctAnswers
-    voter.errors =
-      ledger.statistics.errors[AccuracyStatistics.key(of: index, in: topic)]?.record
-      ?? ErrorRecord()
-    if let list = list.flatMap({ ledger.listIndexes[$0] }) {
-      voter.table = ledger.statistics.lists[Int(list)].matrices[index]?.cells
+  /// Returns the record in a topic that replaces an agent's live one, if any.
+  func record(of agent: AgentID, in topic: QuestionCategory) -> AgentRecord? {
+    index(of: agent).flatMap { ledger?.statistics.record(of: $0, in: topic) }
+  }
+
+  /// Returns the errors in a topic that replace an agent's live ones, if any.
+  func errors(of agent: AgentID, in topic: QuestionCategory) -> ErrorRecord? {
+    index(of: agent).map { index in
+      ledger?.statistics.errors[AccuracyStatistics.key(of: index, in: topic)]?.record
+        ?? ErrorRecord()
     }
-    return voter
+  }
+
+  /// Returns the ledger's statistics of a list of choices, if it has any.
+  func statistics(of list: ChoiceListID) -> AccuracyStatistics.ChoiceList? {
+    ledger.flatMap { ledger in ledger.listIndexes[list].map { ledger.statistics.lists[Int($0)] } }
+  }
+
+  /// Returns an agent's confusion matrix in the ledger, if it has diverged and has one.
+  func table(of agent: AgentID, for list: ChoiceListID) -> [UInt32]? {
+    index(of: agent).flatMap { statistics(of: list)?.matrices[$0]?.cells }
   }
 
   private func index(of agent: AgentID) -> UInt32? {

@@ -120,7 +120,8 @@ package struct QuestionReader: TableReader {
     }
     input = input.without(refusals)
     let records = backend.finalSummary.records
-    return records.hasDiverged && !isSettled(id) ? input.weighed(by: records) : input
+    guard records.hasDiverged, !hasDecision(on: id) else { return input }
+    return input.weighed(by: records, isVerified: ledgerLifecycle(of: id)?.phase == .verified)
   }
 
   /// Looks up what the refusals in memory do not tell about a question without a stored decision.
