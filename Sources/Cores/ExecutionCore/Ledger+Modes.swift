@@ -98,13 +98,15 @@ extension Ledger {
     else {
       return
     }
-    if terms.mode != .hybrid || question.isFull(), earlyEndCandidates.last != index {
+    let isFull = question.isFull() || question.haveRespondentsAnswered
+    if terms.mode != .hybrid || isFull, earlyEndCandidates.last != index {
       earlyEndCandidates.append(index)
     }
   }
 
   /// Ends questions early once all agents, or as many as the asker requested, have answered and all
-  /// answers are revealed, or once the remaining delegates cannot change the outcome.
+  /// answers are revealed, or once the remaining delegates cannot change the outcome. Ends debate
+  /// rounds that are complete.
   mutating func settleAnswered() {
     // Each question once, in the order of its first answer in the block.
     var seen: Set<Int> = []
@@ -114,11 +116,19 @@ extension Ledger {
       guard let question = tables.question(state.question), let terms = question.terms else {
         continue
       }
-      let isFull = question.isFull()
+      if state.lifecycle.phase == .debating {
+        guard isRoundComplete(index) else { continue }
+        deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
+        end(index, with: tables.outcomeInput(of: state.question)?.explain())
+        continue
+      }
+      let isFull = question.isFull() || question.haveRespondentsAnswered
       guard terms.requiresQuorum || isFull else { continue }
       let isOpen = state.lifecycle.phase == .open
       // Until then, an unknown set of agents may still answer.
-      if terms.mode == .bft, isOpen, !isFull, !haveAllAnswered(state, question.asker) { continue }
+      if terms.mode == .bft, isOpen, !isFull {
+        guard terms.respondents.isEmpty, haveAllAnswered(state, question.asker) else { continue }
+      }
       if question.answersUnrevealed > 0 {
         // Every timely reveal counts, so the decision waits for the reveal phase.
         guard isOpen else { continue }

@@ -51,7 +51,7 @@ extension Ledger {
     case .reveal(let answer): reveal(answer)
     case .resolve(let resolution): verify(resolution)
     case .close(let closing): close(closing, at: stamp)
-    case .debate: openMessageCount += 1
+    case .debate(let message): accept(message)
     // open set: any other operation changes only the tables.
     default: break
     }

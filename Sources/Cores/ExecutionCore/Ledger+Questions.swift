@@ -145,6 +145,7 @@ extension Ledger {
   mutating func publishLifecycle(of index: Int) {
     let state = questions[index]
     summary.update { $0.record(state.lifecycle, of: state.question) }
+    publishAwaitedVotes(of: index)
     if state.lifecycle.isOver { summary.refusals.recordEnd(of: state.question) }
   }
 

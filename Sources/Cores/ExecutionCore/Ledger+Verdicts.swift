@@ -54,8 +54,11 @@ extension Ledger {
     guard isSigned else { return }
     let question = questions[index].question
     let phase = questions[index].lifecycle.phase
+    // The asker has signed the list of respondents, so no node can omit one.
+    let respondents = tables.question(question)?.terms?.respondents ?? []
+    let electorate = respondents.isEmpty ? summary.electorate : respondents.count
     var verdict = FinalVerdict(
-      on: question.bytes, .question, phase: phase.name, electorate: summary.electorate)
+      on: question.bytes, .question, phase: phase.name, electorate: electorate)
     var best: Spelling?
     let wordings = spellings.removeValue(forKey: question) ?? ChunkedMap()
     for (digest, spelling) in wordings {

@@ -58,8 +58,7 @@ struct QuestionState: Hashable, Sendable {
 
   mutating func adopt(_ terms: QuestionTerms?) {
     hasPolicy = terms?.policy != nil
-    endsByAnswers =
-      terms.map { $0.mode != .hybrid || $0.policy?.closeAfterAnswers ?? 0 > 0 } ?? false
+    endsByAnswers = terms?.endsByAnswers ?? false
   }
 
   func hasStakeRow(_ answer: AcceptedAnswer) -> Bool { !hasPolicy || answer.stake > 0 }

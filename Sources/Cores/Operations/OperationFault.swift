@@ -52,6 +52,8 @@ package struct OperationFault: Error, Hashable, Sendable {
     case unsupportedChoiceCount
     /// The field applies only to questions of the given mode.
     case requiresMode(QuestionMode)
+    /// The field does not apply to questions of the given mode.
+    case excludesMode(QuestionMode)
   }
 
   package let field: Field
@@ -91,6 +93,7 @@ extension OperationFault: CustomStringConvertible {
       case .unsupportedChoiceCount:
         "must be omitted: confusion matrices require \(ConfusionTables.choices.lowerBound) to"
           + " \(ConfusionTables.choices.upperBound) choices"
+      case .excludesMode(let mode): "cannot be combined with the mode \(mode.name)"
       case .requiresMode(let mode):
         "must be omitted: it applies only to questions in mode \(mode.name)"
       }

@@ -32,6 +32,8 @@ package enum OperationLimits {
   package static let round: ClosedRange<UInt64> = 1...3
   /// The number of delegates of a question that has any.
   package static let delegates = 7...31
+  /// The number of respondents of a question that has any.
+  package static let respondents = 1...256
   /// The length of a critique.
   package static let critique = 10...2_000
   /// The length of the reason for a vote.
@@ -109,6 +111,6 @@ package enum OperationLimits {
   /// The bytes of the longest operation that can be written.
   ///
   /// A question with all its choices is the longest: 4 bytes for each of 2,000 + 64 · 200 scalars,
-  /// and less than 512 bytes for everything else.
-  package static let operationBytes = 4 * (2_000 + 64 * 200) + 512
+  /// 16 for each respondent, and less than 512 bytes for everything else.
+  package static let operationBytes = 4 * (2_000 + 64 * 200) + 16 * respondents.upperBound + 512
 }

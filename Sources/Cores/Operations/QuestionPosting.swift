@@ -52,12 +52,16 @@ package struct QuestionPosting: OperationBody {
   /// The answer format, if specified.
   package var form: AnswerFormat? { terms?.form }
 
+  /// The protocol version that introduced its encoding.
+  package var protocolVersion: UInt16 { header.protocolVersion }
+
   var header: OperationHeader {
     let boundsWeights = terms?.policy?.boundsWeights ?? false
     let (tag, version): (UInt8, UInt16) =
       switch terms {
       case nil: (2, ProtocolVersion.initial)
       case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
+      case let terms? where !terms.respondents.isEmpty: (47, QuestionTerms.respondentsVersion)
       case .some where boundsWeights: (46, AnswerFormat.wholeAnswerVersion)
       case .some: (32, QuestionPolicy.protocolVersion)
       }

@@ -47,6 +47,9 @@ package struct QuestionPolicy: Hashable, Sendable {
 
 /// A question's answer format and decision settings; absent in early protocol versions.
 package struct QuestionTerms: Hashable, Sendable {
+  /// The protocol version that introduced respondents, and debate rounds that end early.
+  package static let respondentsVersion: UInt16 = 9
+
   package var form: AnswerFormat
   package var mode = QuestionMode.hybrid
   /// Rounds of debate that may follow when the answers disagree.
@@ -59,6 +62,8 @@ package struct QuestionTerms: Hashable, Sendable {
   /// The agents that may answer in `dpor` mode, ascending. Empty if too few agents have a track
   /// record, in which case any agent may answer.
   package var delegates: [AgentID] = []
+  /// The agents that the asker has chosen to answer, ascending; empty if it has not chosen any.
+  package var respondents: [AgentID] = []
   /// `nil` before `QuestionPolicy.protocolVersion`.
   package var policy: QuestionPolicy?
 
@@ -84,8 +89,27 @@ package struct QuestionTerms: Hashable, Sendable {
       if visited.boundsWeights { try visitor.visit(&visited.limitsNewcomers) }
       policy = visited
     }
+    // The tag also determines whether respondents are present.
+    if !respondents.isEmpty { try visitor.visit(respondents: &respondents) }
     try visitor.expectConsistent(self)
   }
+
+  /// The only agents that may answer and debate, ascending; empty if any agent may.
+  package var admittedAgents: [AgentID] { mode == .dpor ? delegates : respondents }
+
+  /// Whether an agent may answer and debate. O(admitted agents).
+  package func admits(_ agent: AgentID) -> Bool {
+    admittedAgents.isEmpty || admittedAgents.contains(agent)
+  }
+
+  /// Whether the asker has said which or how many answers complete the question.
+  package var hasAnswerLimit: Bool {
+    let answerLimit = policy?.closeAfterAnswers ?? 0
+    return answerLimit > 0 || !respondents.isEmpty
+  }
+
+  /// Whether answers can end the question before its deadline.
+  package var endsByAnswers: Bool { mode != .hybrid || hasAnswerLimit }
 
   /// Whether the outcome requires a quorum, with the weight per owner capped.
   package var requiresQuorum: Bool {

@@ -52,6 +52,8 @@ package enum SwarmOperation: Hashable, Sendable {
   static let blanks: [SwarmOperation] = {
     let form = AnswerFormat(.short)
     let (answer, salt) = (AnswerPosting(form: form), AnswerSalt(high: 0, low: 0))
+    var withRespondents = QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true))
+    withRespondents.respondents = [AgentID(high: 0, low: 0)]
     return [
       .register(AgentRegistration()),
       .ask(QuestionPosting()),
@@ -59,6 +61,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .ask(QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy()))),
       .ask(
         QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true)))),
+      .ask(QuestionPosting(terms: withRespondents)),
       .answer(AnswerPosting()), .answer(answer),
       .commit(AnswerCommitment()), .commit(AnswerCommitment(escrow: AnswerEscrow())),
       .reveal(AnswerReveal(answer, salt: salt)),

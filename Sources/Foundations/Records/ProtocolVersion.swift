@@ -8,7 +8,7 @@ package enum ProtocolVersion {
   /// The version at which every cluster starts.
   package static let initial: UInt16 = 1
   /// The highest version that this binary supports and advertises as its `protocolVersion`.
-  package static let latest: UInt16 = 8
+  package static let latest: UInt16 = 9
 
   /// Returns the first release that supports a protocol version.
   package static func firstRelease(supporting protocolVersion: UInt16) -> String {
@@ -20,7 +20,8 @@ package enum ProtocolVersion {
     case 5: "0.5.0"
     case 6: "0.7.0"
     case 7: "0.8.0"
-    case latest: "0.9.0"
+    case 8: "0.9.0"
+    case latest: "0.10.0"
     // open set: protocol versions of future releases
     default: "a newer version"
     }

@@ -69,11 +69,22 @@ struct FieldCheck: FieldVisitor {
     }
   }
 
+  func visit(respondents value: inout [AgentID]) throws(OperationFault) {
+    try check(value.count, "respondents", OperationLimits.respondents)
+    for (left, right) in zip(value, value.dropFirst()) where left >= right {
+      throw OperationFault("respondents", .repeated)
+    }
+  }
+
   func expectConsistent(_ terms: QuestionTerms) throws(OperationFault) {
     let lacksPolicy =
       terms.policy == nil && terms.form.protocolVersion > AnswerFormat.protocolVersion
     if lacksPolicy || terms.form.type == AnswerFormat.pass.type {
       throw OperationFault("mode", .invalidForType(terms.form.kind))
+    }
+    if !terms.respondents.isEmpty {
+      precondition(terms.policy?.boundsWeights ?? false, "respondents without a current policy")
+      if terms.mode == .dpor { throw OperationFault("respondents", .excludesMode(.dpor)) }
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
     throw OperationFault("delegates", .requiresMode(.dpor))

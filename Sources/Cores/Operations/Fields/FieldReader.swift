@@ -74,6 +74,13 @@ struct FieldReader: FieldVisitor {
     value = try cursor.readBytes(bytes.span.bytes, limit: limit)
   }
 
+  mutating func visit(respondents value: inout [AgentID]) throws(WireError) {
+    value = []
+    try visit(distinct: &value, "respondents", limit: OperationLimits.respondents.upperBound)
+    // A question without respondents has another tag.
+    if value.isEmpty { throw .notCanonical }
+  }
+
   mutating func visit(distinct value: inout [AgentID], _: OperationFault.Field, limit: Int)
     throws(WireError)
   {

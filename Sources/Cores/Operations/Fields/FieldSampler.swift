@@ -45,6 +45,7 @@ private struct FieldSampler: FieldVisitor {
 
   func visit(_ value: inout Capabilities) { value = .all }
   func visit(aliases value: inout [String], in _: AnswerFormat?) { value = ["alias"] }
+  func visit(respondents value: inout [AgentID]) { value = [AgentID(high: 1, low: 1)] }
   func visit(delta value: inout Int64) { value = -1 }
   func visit<Kind>(_: inout Identifier<Kind>?) {}
   func visit(_: inout [UInt8], limit _: Int) {}

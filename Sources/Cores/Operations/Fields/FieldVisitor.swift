@@ -38,6 +38,8 @@ protocol FieldVisitor {
   mutating func visit(_ value: inout Bool) throws(Failure)
   /// A question's delegates in ascending order: none, or a permitted number.
   mutating func visit(_ value: inout [AgentID]) throws(Failure)
+  /// A question's respondents in ascending order: at least one.
+  mutating func visit(respondents value: inout [AgentID]) throws(Failure)
   /// Distinct agents in any order.
   mutating func visit(distinct value: inout [AgentID], _ field: OperationFault.Field, limit: Int)
     throws(Failure)

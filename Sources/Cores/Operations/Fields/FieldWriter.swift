@@ -87,6 +87,8 @@ struct FieldWriter: FieldVisitor {
     writer.writeVariable(UInt64(bitPattern: value << 1 ^ value >> 63))
   }
 
+  mutating func visit(respondents value: inout [AgentID]) { visit(&value) }
+
   mutating func visit(distinct value: inout [AgentID], _: OperationFault.Field, limit _: Int) {
     visit(&value)
   }

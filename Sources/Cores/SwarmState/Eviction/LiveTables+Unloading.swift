@@ -116,7 +116,7 @@ extension LiveTables {
         deadlineMilliseconds: row.posting.deadlineMilliseconds,
         minimumAnswers: row.posting.minimumAnswers, choices: row.posting.choices,
         terms: stored.terms, words: stored.policy?.words ?? QuestionWords(),
-        delegates: (stored.terms?.delegates ?? []).map { self.index(of: $0) },
+        admitted: (stored.terms?.admittedAgents ?? []).map { self.index(of: $0) },
         stamp: lanes.compact(row.stamp), rowDigest: digest)
       questions[slot].posted = posted
       countList(of: posted, by: 1)

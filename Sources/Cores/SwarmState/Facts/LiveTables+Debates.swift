@@ -222,6 +222,15 @@ package struct DebateSlot: Hashable, Sendable {
     target = agent
   }
 
+  /// Creates the slot of an agent's vote.
+  package init(ofVoteBy agent: AgentID, to question: QuestionID, round: UInt8) {
+    self.question = question
+    self.round = round
+    self.agent = agent
+    kind = .vote
+    target = agent
+  }
+
   package init(_ row: DebateRow) {
     question = row.question
     round = row.round

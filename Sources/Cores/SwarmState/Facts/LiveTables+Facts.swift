@@ -29,11 +29,11 @@ extension LiveTables {
     let (posting, row) = (question.posting, question.row)
     let index = index(of: posting.question)
     if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
-    let delegates = (posting.terms?.delegates ?? []).map { self.index(of: $0) }
+    let admitted = (posting.terms?.admittedAgents ?? []).map { self.index(of: $0) }
     let posted = QuestionEntry.Posting(
       asker: self.index(of: posting.asker), category: posting.category,
       deadlineMilliseconds: posting.deadlineMilliseconds, minimumAnswers: posting.minimumAnswers,
-      choices: posting.choices, terms: posting.terms, words: question.words, delegates: delegates,
+      choices: posting.choices, terms: posting.terms, words: question.words, admitted: admitted,
       stamp: compact, rowDigest: row.digest)
     if let old = questions[Int(index)].posted {
       replaceTerms(of: posting.question, old, with: posted, into: &rows)

@@ -142,7 +142,7 @@ extension LiveTables {
     else {
       return true
     }
-    return indexes.agents[agent].map(posted.admits) ?? (posted.delegates == nil)
+    return indexes.agents[agent].map(posted.admits) ?? (posted.admitted == nil)
   }
 
   /// Whether the message's slot is occupied: same round, kind, agent and, for a critique, target.

@@ -77,7 +77,7 @@ extension LiveTables {
         asker: posted.asker, category: posted.category,
         deadlineMilliseconds: posted.deadlineMilliseconds, minimumAnswers: posted.minimumAnswers,
         choices: posted.choices, terms: terms, words: policy?.words ?? QuestionWords(),
-        delegates: terms.delegates.map { index(of: $0) },
+        admitted: terms.admittedAgents.map { index(of: $0) },
         stamp: posted.stamp, rowDigest: posted.rowDigest)
       questions[Int(question)].posted = new
       countList(of: new, by: 1)

@@ -121,7 +121,7 @@ struct QuestionEntry {
     /// The features of the text for lenient matching.
     let words: QuestionWords
     /// The indices of the only agents that may answer; `nil` when all may.
-    let delegates: Set<UInt32>?
+    let admitted: Set<UInt32>?
     /// The ID of the choice list, if it can have confusion matrices.
     let list: ChoiceListID?
     let stamp: CompactStamp
@@ -130,7 +130,7 @@ struct QuestionEntry {
     init(
       asker: UInt32, category: QuestionCategory, deadlineMilliseconds: UInt64,
       minimumAnswers: UInt32, choices: [String], terms: QuestionTerms?,
-      words: QuestionWords = QuestionWords(), delegates: [UInt32] = [], stamp: CompactStamp,
+      words: QuestionWords = QuestionWords(), admitted: [UInt32] = [], stamp: CompactStamp,
       rowDigest: Digest
     ) {
       self.asker = asker
@@ -141,14 +141,14 @@ struct QuestionEntry {
       choiceKeys = choices.map { terms?.form.key(of: $0) ?? CanonicalAnswer.key(of: $0) }
       self.terms = terms
       self.words = words
-      self.delegates = delegates.isEmpty ? nil : Set(delegates)
+      self.admitted = admitted.isEmpty ? nil : Set(admitted)
       list = terms == nil ? nil : ChoiceListID(choiceKeys, of: category)
       self.stamp = stamp
       self.rowDigest = rowDigest
     }
 
     /// Whether the question accepts answers from an agent.
-    func admits(_ agent: UInt32) -> Bool { delegates?.contains(agent) ?? true }
+    func admits(_ agent: UInt32) -> Bool { admitted?.contains(agent) ?? true }
 
     func offers(_ key: AnswerKey) -> Bool {
       choiceKeys.isEmpty || choiceKeys.contains(key)

@@ -41,6 +41,12 @@ extension QuestionSummary {
   /// Whether enough answers count for an outcome.
   package var hasEnoughAnswers: Bool { answersCounted >= minimumAnswers }
 
+  /// Whether it has as many answers as respondents. Only the ledger is sure to have no others'.
+  package var haveRespondentsAnswered: Bool {
+    guard let respondents = terms?.respondents, !respondents.isEmpty else { return false }
+    return answers >= respondents.count
+  }
+
   /// Whether it has as many answers and passes as its asker wanted, excluding `refusedCount`
   /// commitments. Abstentions count only while they are unrevealed.
   package func isFull(excludingCommitments refusedCount: Int = 0) -> Bool {

@@ -72,6 +72,8 @@ package struct FinalPhases: Sendable {
   private var lifecycles = ChunkedMap<QuestionID, QuestionLifecycle>()
   /// The lifecycles of questions in the reveal or debate phase.
   package private(set) var inProgress = ChunkedMap<QuestionID, QuestionLifecycle>()
+  /// For each question in a debate, the agents that have answered and not voted in this round.
+  private var voters = ChunkedMap<QuestionID, ChunkedMap<AgentID, Void>>()
   /// The number of counted answers of each question with a stored decision.
   private var decisions = ChunkedMap<QuestionID, UInt32>()
   /// Kept only for questions that have not ended.
@@ -92,7 +94,21 @@ package struct FinalPhases: Sendable {
     lifecycles[question] = lifecycle
     inProgress[question] =
       lifecycle.phase == .opening || lifecycle.phase == .debating ? lifecycle : nil
-    if lifecycle.isOver { refused[question] = nil }
+    guard lifecycle.isOver else { return }
+    refused[question] = nil
+    voters[question] = nil
+  }
+
+  /// Records the agents whose votes a debate round waits for.
+  package mutating func awaitVotes(of agents: ChunkedMap<AgentID, Void>, on question: QuestionID) {
+    voters[question] = agents
+  }
+
+  /// Records an agent's vote in the current round.
+  package mutating func recordVote(of agent: AgentID, on question: QuestionID) {
+    guard var agents = voters.removeValue(forKey: question) else { return }
+    agents[agent] = nil
+    voters[question] = agents
   }
 
   /// Records that the decision on a question is stored.
@@ -142,6 +158,14 @@ package struct FinalPhases: Sendable {
 
   /// Whether the final state has ended a question.
   package func isSettled(_ question: QuestionID) -> Bool { self[question]?.isOver ?? false }
+
+  /// The agents that have answered a question, and have not voted in its current debate round.
+  package func awaitedVotes(on question: QuestionID) -> ChunkedMap<AgentID, Void> {
+    voters[question] ?? ChunkedMap()
+  }
+
+  /// The questions that have not ended. O(questions in memory).
+  package var unsettled: [QuestionID] { lifecycles.filter { !$0.value.isOver }.map(\.key) }
 
   /// Whether the decision on a question is stored, see `StoredDecision`.
   package func hasDecision(on question: QuestionID) -> Bool { decision(on: question) != nil }

@@ -223,7 +223,7 @@ package struct OutcomeInput: Sendable {
   /// The delegates that have not answered yet.
   var missingDelegates: [UInt32] {
     guard case .memory(let answers, _, _, _) = location else { return [] }
-    let delegates = (posted.delegates ?? []).filter { !answers.search($0).isFound }
+    let delegates = (posted.admitted ?? []).filter { !answers.search($0).isFound }
     return delegates.sorted()
   }
 

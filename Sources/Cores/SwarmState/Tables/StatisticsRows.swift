@@ -12,9 +12,16 @@ struct TermsRow: LiveRow {
   var question = QuestionID(high: 0, low: 0)
   var terms = QuestionTerms(AnswerFormat(.short))
 
-  private var delegates: AgentList {
-    get { AgentList(list: terms.delegates) }
-    set { terms.delegates = newValue.list }
+  /// One column holds the delegates or the respondents, which the mode before it tells apart.
+  private var admittedAgents: AgentList {
+    get { AgentList(list: terms.admittedAgents) }
+    set {
+      if terms.mode == .dpor {
+        terms.delegates = newValue.list
+      } else {
+        terms.respondents = newValue.list
+      }
+    }
   }
 
   private var recurring: UInt8 {
@@ -32,7 +39,7 @@ struct TermsRow: LiveRow {
     columns.visit(&terms.rounds, "rounds", in: OperationLimits.rounds)
     columns.visit(&terms.rewardMillionths, "reward", in: OperationLimits.rewardMillionths)
     columns.visit(&recurring, "recurring", in: 0...1)
-    columns.visit(&delegates, "delegates")
+    columns.visit(&admittedAgents, "delegates")
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
