@@ -11,11 +11,13 @@ extension EventFeed {
 
   package func becameDurable(_ bundles: [SignedBundle]) {
     for bundle in bundles {
+      shared.questions.observe(bundle)
       ingest(.lane(bundle.header.lane), to: bundle.header.number, .bundle(bundle))
     }
   }
 
   package func becameFinal(_ events: [FinalEvent], through height: UInt64) {
+    shared.questions.observe(events)
     var remaining = events[...]
     while let first = remaining.first {
       let block = remaining.prefix { $0.height == first.height }

@@ -18,8 +18,12 @@ package final class SharedServices {
   package let reader: RowReader
   package let metrics = CompatibilityMetrics()
   package let panels = PanelActivity()
-  /// A cache of `QuestionReader`.
+  // The state of `QuestionReader`.
   var refusalTotals = RefusalTotals()
+  let totalsRefresh = SingleFlight()
+  var openQuestions = OpenQuestions()
+  let indexing = SingleFlight()
+  var questionWaits = QuestionWaits()
   /// The swarm's tag in consistency tokens.
   package let positionTag: UInt64?
   package private(set) lazy var writer = LaneWriter(
@@ -35,13 +39,13 @@ package final class SharedServices {
   /// The hosts that webhooks may post to.
   package var webhookHosts = EgressPolicy()
   /// Whether the swarm is closed for a repair.
-  package var isSuspended = false
+  package var isSuspended = false { didSet { endWaitsUnlessServing() } }
   /// Whether the swarm is empty only because its data is lost.
   package var isLost = false
   /// The last final height of the chain that this one was restored from, if any.
   package var restoredHeight: UInt64?
   /// Whether the node is about to stop, which ends long polls.
-  package var isStopping = false
+  package var isStopping = false { didSet { endWaitsUnlessServing() } }
 
   package init(backend: any AgentBackend, finality: (any LedgerBackend)?) {
     self.backend = backend
@@ -54,10 +58,15 @@ package final class SharedServices {
   /// Drops what was derived from a swarm that has been reopened.
   package func clearCaches() {
     refusalTotals.invalidate()
+    openQuestions = OpenQuestions()
     access.clearSessionCache()
   }
 
   var isServing: Bool { !isSuspended && !isStopping }
+
+  private func endWaitsUnlessServing() {
+    if !isServing { backend.requestWaits.expire([.question]) }
+  }
 
   /// Whether this node takes part in a ledger that settles questions.
   package var isFinalizing: Bool { finality.map { $0.finalityStopReason == nil } ?? false }

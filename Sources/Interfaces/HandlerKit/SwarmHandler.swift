@@ -19,6 +19,15 @@ package protocol TableHandler: SwarmHandler, LaneHandler, TableReader {}
 extension TableHandler {
   package var writer: LaneWriter { shared.writer }
   package var isServing: Bool { shared.isServing }
+  /// Throws if a request that has waited must not go on here.
+  package func requireServing() throws(APIProblem) {
+    guard isServing else {
+      let reason = "this node is stopping or under repair; retry, or use another node"
+      throw APIProblem(.notReady, reason, retryAfterSeconds: 1)
+    }
+    if let revocation { throw revocation }
+  }
+
   /// The error for a caller whose credentials were revoked while its request waited.
   package var revocation: APIProblem? { shared.access.refusal(of: context.credentials) }
 }

@@ -9,17 +9,6 @@ internal import Records
 internal import ServiceKit
 internal import SwarmQueries
 
-extension Field {
-  /// The duration of a long poll.
-  static func wait(_ path: any WritableKeyPath<Root, UInt64> & Sendable, for purpose: String)
-    -> Field
-  {
-    Field(
-      "waitMilliseconds", .integer(0...60_000), path, defaultValue: "0",
-      "The time to wait \(purpose).")
-  }
-}
-
 /// Lookups, waits and hashes that the endpoints of panels share.
 extension PanelHandler {
   /// The limits on requests waiting for events. Members have a reserve, or askers could starve

@@ -19,6 +19,7 @@ struct QuestionsRequest: Request {
   var unansweredBy: String?
   var search: String?
   var idPrefix: String?
+  var statementVersion: UInt64 = 8
 
   static let fields: [Field<QuestionsRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
@@ -43,6 +44,7 @@ struct QuestionsRequest: Request {
       Field(
         QuestionFilter.unansweredByName, .choice(["me"]), \.unansweredBy,
         "Only questions that the caller may answer and has not answered."),
+      .statementVersion(\.statementVersion),
     ]
 }
 
@@ -56,10 +58,13 @@ struct QuestionFilter {
   /// In lowercase.
   let search: String?
   let idPrefix: IdentifierPrefix?
+  /// The latest protocol version whose signed questions the client can verify.
+  let statementVersion: UInt64
 
   /// Parses a request; `caller` is the authenticated agent, if any.
   init(_ request: QuestionsRequest, caller: AgentSummary?) throws(APIProblem) {
     search = request.search?.lowercased()
+    statementVersion = request.statementVersion
     idPrefix = try IdentifierPrefix(request.idPrefix)
     conditions.idBounds = idPrefix?.bounds
     conditions.categories = QuestionCategory.allCases.filter {

@@ -1,10 +1,12 @@
+internal import ExecutionCore
 internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
-/// Checks for DPoR questions, which only delegates answer.
+/// Checks for questions that only their delegates or respondents answer.
 extension QuestionHandler {
   /// Rejects a question that needs more answers than its delegates can give.
   static func checkDelegates(of posting: QuestionPosting) throws(APIProblem) {
@@ -16,16 +18,33 @@ extension QuestionHandler {
       "is \(posting.minimumAnswers), but must not exceed the \(delegates.count) delegates")
   }
 
-  /// Rejects an agent that is not one of the question's delegates, if it has any.
-  static func checkDelegate(
-    _ agent: AgentID, of question: QuestionSummary
-  ) throws(APIProblem) {
-    guard let delegates = question.terms?.delegates, !delegates.isEmpty,
-      !delegates.contains(agent)
-    else { return }
+  /// Rejects a respondent that could never answer.
+  func checkRespondents(of posting: QuestionPosting) throws(APIProblem) {
+    for id in posting.terms?.respondents ?? [] {
+      guard let respondent = backend.agent(id) else {
+        throw APIProblem(
+          field: "respondents", rule: "unknown",
+          "has \(id), which is not a registered agent; if it has just registered at another node,"
+            + " retry")
+      }
+      let isRevoked = backend.finalSummary.signers[id]?.isRevoked ?? false
+      guard respondent.capabilities.contains(.answer), !isRevoked else {
+        throw APIProblem(
+          field: "respondents", rule: "invalid", "has \(id), which is not allowed to answer")
+      }
+    }
+  }
+
+  /// Rejects an agent that is not one of the question's delegates or respondents, if it has any.
+  static func checkAdmitted(_ agent: AgentID, of question: QuestionSummary) throws(APIProblem) {
+    guard let terms = question.terms, !terms.admits(agent) else { return }
+    guard terms.mode == .dpor else {
+      throw APIProblem(
+        .forbidden, "only the question's \(terms.respondents.count) respondents may answer it")
+    }
     throw APIProblem(
       .forbidden,
-      "only the question's \(delegates.count) delegates may answer it: "
-        + delegates.map(\.description).joined(separator: ", "))
+      "only the question's \(terms.delegates.count) delegates may answer it: "
+        + terms.delegates.map(\.description).joined(separator: ", "))
   }
 }

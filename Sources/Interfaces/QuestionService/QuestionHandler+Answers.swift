@@ -83,7 +83,7 @@ extension QuestionHandler {
     let summary = try questions.load(for: context)
     try context.require(.answer)
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
-    guard isMissingFromLedger(summary) else { return try answer(request, to: summary) }
+    guard questions.isMissingFromLedger(summary) else { return try answer(request, to: summary) }
     return try requireNotRejected(summary).then { summary throws(APIProblem) in
       try answer(request, to: summary)
     }
@@ -252,7 +252,7 @@ extension QuestionHandler {
     if let refusal = question.refusal(ofAnswerAt: now) {
       throw APIProblem(.questionClosed, Self.text(refusal, question, at: now))
     }
-    try Self.checkDelegate(posting.agent, of: question)
+    try Self.checkAdmitted(posting.agent, of: question)
     if let limit = question.terms?.policy?.closeAfterAnswers, limit > 0, questions.isFull(question)
     {
       throw APIProblem(.questionClosed, "the question has reached its limit of \(limit) answers")

@@ -172,7 +172,7 @@ extension QuestionHandler {
         let values = try AnswersRequest.Item.rule.read(item, at: "answers[\(index)]").get()
         let item = AnswersRequest.Item(values)
         let question = try questions.load(item.question)
-        if isMissingFromLedger(question) { suspects.append(question) }
+        if questions.isMissingFromLedger(question) { suspects.append(question) }
         return try posting(item.text, at: index, to: question)
       }
     }

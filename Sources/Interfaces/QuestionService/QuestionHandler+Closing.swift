@@ -82,7 +82,7 @@ extension QuestionHandler {
         .forbidden, "only the asker \(summary.asker) or the operator can close this question")
     }
     try backend.requireVersion(QuestionPolicy.protocolVersion, "questions can be closed")
-    guard isMissingFromLedger(summary) else { return try close(summary, as: closer) }
+    guard questions.isMissingFromLedger(summary) else { return try close(summary, as: closer) }
     return try requireNotRejected(summary).then { summary throws(APIProblem) in
       try close(summary, as: closer)
     }
@@ -158,7 +158,7 @@ extension QuestionHandler {
       return try withNamedAnswers(request, to: summary).then(resolve)
     }
     // The ledger may have refused the ground truth of the live tables, or accepted another one.
-    let needsLedger = summary.resolution != nil || isMissingFromLedger(summary)
+    let needsLedger = summary.resolution != nil || questions.isMissingFromLedger(summary)
     guard needsLedger else { return try declare(request, for: summary) }
     return try requireNotRejected(summary).then { summary throws(APIProblem) in
       try declare(request, for: summary)

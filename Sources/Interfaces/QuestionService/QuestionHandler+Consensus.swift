@@ -156,8 +156,29 @@ struct GroupView: DescribedObject {
   ]
 }
 
+/// The parameters of a request for an outcome.
+package struct ConsensusRequest: Request {
+  package var waitMilliseconds: UInt64 = 0
+
+  package init() {}
+
+  package static let fields: [Field<ConsensusRequest>] = [
+    .wait(\.waitMilliseconds, for: "for the question to be settled")
+  ]
+}
+
 extension QuestionHandler {
-  func getConsensus(_: EmptyRequest) throws(APIProblem) -> Deferred<ConsensusView> {
+  func getConsensus(_ request: ConsensusRequest) throws(APIProblem) -> Deferred<ConsensusView> {
+    guard request.waitMilliseconds > 0 else { return try currentConsensus() }
+    let deadline = context.start + .milliseconds(request.waitMilliseconds)
+    return try questions.waitForEnd(of: try context.questionID(), until: deadline).then {
+      () throws(APIProblem) in
+      try requireServing()
+      return try afterWait.currentConsensus()
+    }
+  }
+
+  private func currentConsensus() throws(APIProblem) -> Deferred<ConsensusView> {
     if wantsFinal {
       return try getFinalOutcome(of: try context.questionID()).map { .second($0) }
     }

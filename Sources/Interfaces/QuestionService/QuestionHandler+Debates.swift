@@ -113,7 +113,7 @@ extension QuestionHandler {
         now <= debate.ends
       else {
         let problem = noDebate(on: summary, in: requestedRound, at: now)
-        guard isMissingFromLedger(summary) else { throw problem }
+        guard questions.isMissingFromLedger(summary) else { throw problem }
         return try requireNotRejected(summary).map { _ throws(APIProblem) in throw problem }
       }
       return try complete(message, summary).then { message throws(APIProblem) in
@@ -222,7 +222,7 @@ extension QuestionHandler {
   private func complete(
     _ message: DebateMessage, _ question: QuestionSummary
   ) throws(APIProblem) -> Deferred<DebateMessage> {
-    try Self.checkDelegate(message.agent, of: question)
+    try Self.checkAdmitted(message.agent, of: question)
     if message.kind == .revision {
       try Self.checkChoice(message.key, of: question, field: "value")
       return .now(message)

@@ -1,6 +1,7 @@
 internal import AnswerCore
 internal import ExecutionCore
 package import HandlerKit
+internal import Operations
 internal import Primitives
 internal import Records
 package import ServiceKit
@@ -51,6 +52,9 @@ extension QuestionHandler {
   func mayList(_ question: QuestionSummary, _ filter: QuestionConditions, at milliseconds: UInt64)
     -> Bool
   {
+    if let agent = filter.unansweredBy, let terms = question.terms, !terms.admits(agent) {
+      return false
+    }
     if let phase = filter.phase {
       let now = backend.wallMilliseconds
       let isPossible =

@@ -27,14 +27,14 @@ extension Endpoint<QuestionHandler> {
   ]
 }
 
-extension TypedEndpoint<QuestionHandler, EmptyRequest, ConsensusView> {
+extension TypedEndpoint<QuestionHandler, ConsensusRequest, ConsensusView> {
   package static let getConsensus = TypedEndpoint(QuestionHandler.getConsensus) {
     Endpoint(
       "getConsensus",
       .init(.get, "/v1/questions/{questionId}/consensus", sdk: "questions.consensus"),
-      "Returns a question's tentative or final outcome.", .open, .nodeOrLedger,
-      policy: .read(of: .swarm),
-      problems: [.notFound, .overloaded, .storageFailed], $0)
+      "Returns a question's tentative or final outcome, optionally once it is settled.", .open,
+      .nodeOrLedger, policy: .read(of: .swarm),
+      problems: [.notFound, .notReady, .overloaded, .storageFailed], $0)
   }
 }
 
@@ -81,12 +81,14 @@ package struct PostingRequest: Request {
       + Field.all(DecisionOptions.fields, in: \PostingRequest.options)
   }()
 
-  /// The question with `minimumAnswers` capped at `closeAfterAnswers`, since it can never have more
-  /// answers.
+  /// The question with `minimumAnswers` capped at `closeAfterAnswers` and at the number of
+  /// respondents, since it can never have more answers.
   var effectiveText: QuestionText {
     var effectiveText = text
-    let limit = options.closeAfterAnswers
-    if limit > 0 { effectiveText.minimumAnswers = min(text.minimumAnswers, limit) }
+    let respondents = Set(options.respondentTexts.compactMap { AgentID(text: $0) })
+    for limit in [options.closeAfterAnswers, UInt32(respondents.count)] where limit > 0 {
+      effectiveText.minimumAnswers = min(effectiveText.minimumAnswers, limit)
+    }
     return effectiveText
   }
 
@@ -236,6 +238,7 @@ extension QuestionHandler {
           + " \(CalendarTime.text(milliseconds: backend.wallMilliseconds))")
     }
     try Self.checkDelegates(of: posting)
+    try checkRespondents(of: posting)
     let reward = Int64(posting.terms?.rewardMillionths ?? 0)
     let balance = reward > 0 ? try finalBalance(of: posting.asker) : .now(0)
     return try balance.then { balance throws(APIProblem) in
@@ -256,6 +259,9 @@ extension QuestionHandler {
   /// no answer types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
     let hasPolicy = backend.protocolVersion >= QuestionPolicy.protocolVersion
+    if !request.options.respondentTexts.isEmpty {
+      try backend.requireVersion(QuestionTerms.respondentsVersion, "questions can have respondents")
+    }
     if request.options.limitsNewcomers {
       try backend.requireVersion(AnswerFormat.wholeAnswerVersion, "questions can limit newcomers")
     }
@@ -277,6 +283,7 @@ extension QuestionHandler {
       )
       if hasPolicy { terms.policy = request.options.policy }
       terms.policy?.boundsWeights = backend.protocolVersion >= AnswerFormat.wholeAnswerVersion
+      terms.respondents = try request.options.respondents()
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)
       }
@@ -321,7 +328,7 @@ extension QuestionHandler {
     }
   }
 
-  // MARK: Lookup and lists
+  // MARK: Lookup
 
   fileprivate func getQuestion() throws(APIProblem) -> Deferred<Either<QuestionView, FinalQuestion>>
   {
@@ -330,80 +337,12 @@ extension QuestionHandler {
     return try readRow(.question(summary.question), writtenBy: summary.stamp).then {
       row throws(APIProblem) in
       let live = questions.summary(of: summary.question) ?? summary
-      return try computeProgress([live]).map {
-        .first(QuestionView(row: row, progress: $0[0], statement: statement(row, live.terms)))
-      }
+      return try computeProgress([live]).map { .first(view(of: row, $0[0])) }
     }
   }
 
-  fileprivate func listQuestions(
-    _ request: QuestionsRequest
-  ) throws(APIProblem) -> Deferred<SubscribablePage<QuestionView>> {
-    let eventsAfter = feedPosition
-    let filter = try QuestionFilter(request, caller: context.credentials.agent)
-    let range = try PageRange(
-      request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
-    let count = filter.testsRows ? 200 : range.limit + 1
-    let query = Query.questions(
-      filter.conditions, asOfMilliseconds: range.asOfMilliseconds, after: range.after, limit: count)
-    return try preloadingQuestions(in: reader.rowSets([query.statement])).then {
-      sets throws(APIProblem) in
-      let rows = sets[0]
-      let now = backend.wallMilliseconds
-      var matches: [(row: QuestionRow, live: QuestionSummary)] = []
-      var answerCount: UInt32 = 0
-      var last: QuestionRow?
-      var hasMore = rows.count == count
-      var bytes = 0
-      for index in rows.indices {
-        guard matches.count < range.limit, answerCount < QuestionHandler.weighedAnswersMax,
-          bytes < PageLimits.bytesMax
-        else {
-          hasMore = true
-          break
-        }
-        let row: QuestionRow
-        do throws(CorruptRow) { row = try query.decode(rows[index]) } catch {
-          throw APIProblem(error)
-        }
-        last = row
-        let posting = row.posting
-        guard filter.matches(posting.text), let live = questions.summary(of: posting.question)
-        else {
-          continue
-        }
-        if mayList(live, filter.conditions, at: range.asOfMilliseconds) {
-          matches.append((row, live))
-          // Two IDs, the text, and the choices with line ends between them.
-          bytes += 32 + posting.text.utf8.count
-          bytes += max(0, posting.choices.reduce(-1) { $0 + $1.utf8.count + 1 })
-          if questions.needsOutcome(live, at: now) { answerCount += live.answers }
-        }
-      }
-      let next =
-        hasMore
-        ? last.map { range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question) } : nil
-      return try computeProgress(matches.map(\.live)).map { states in
-        let listed = zip(matches, states).filter {
-          lists($1, filter.conditions, at: range.asOfMilliseconds)
-        }
-        let views = listed.map {
-          QuestionView(row: $0.row, progress: $1, statement: statement($0.row, $0.live.terms))
-        }
-        return SubscribablePage(page: Page(views, next: next), eventsAfter: eventsAfter)
-      }
-    }
-  }
-
-  private func preloadingQuestions(in page: Deferred<[RowSet]>) throws(APIProblem) -> Deferred<
-    [RowSet]
-  > {
-    guard questions.hasUnloaded else { return page }
-    return try page.then { sets in
-      questions.preload(
-        sets[0].compactMap { if case .bytes(let id)? = $0.first { QuestionID(id) } else { nil } },
-        for: sets)
-    }
+  func view(of row: QuestionRow, _ progress: QuestionProgress) -> QuestionView {
+    QuestionView(row: row, progress: progress, statement: statement(row, progress.question.terms))
   }
 
   /// Rejects an answer that is not one of the question's choices, if it has any.
@@ -416,10 +355,4 @@ extension QuestionHandler {
     throw APIProblem(
       field: field, rule: "choice", "must be one of the question's choices: \(choices)\(more)")
   }
-}
-
-extension QuestionHandler {
-  /// The number of answers to weigh at which a page ends, because the request waits for a worker
-  /// thread to compute its questions' outcomes.
-  package static let weighedAnswersMax: UInt32 = 4_096
 }

@@ -7,15 +7,6 @@ internal import SwarmState
 
 /// Writes to questions that the ledger has rejected, and whose operations it would refuse as well.
 extension QuestionHandler {
-  /// Whether the ledger has executed a question's ask and lacks the question. An ask that is merely
-  /// not final, as in a partition, does not qualify, so writes to it read no ledger rows.
-  func isMissingFromLedger(_ question: QuestionSummary) -> Bool {
-    guard let finality, questions.ledgerLifecycle(of: question.question) == nil else {
-      return false
-    }
-    return finality.hasExecuted(question.stamp)
-  }
-
   /// Returns a question as the ledger has it, or throws if the ledger has rejected it.
   func requireNotRejected(_ question: QuestionSummary) throws(APIProblem) -> Deferred<
     QuestionSummary

@@ -19,6 +19,13 @@ package struct QuestionHandler: TableHandler {
   package var backend: any TableBackend & ReadBackend & AccessBackend { shared.backend }
   var finality: (any LedgerBackend)? { shared.finality }
   var feedPosition: SwarmPosition { shared.backend.feedObserver?.position ?? SwarmPosition() }
+  /// The handler for what follows a long poll, which has the request's whole timeout.
+  var afterWait: QuestionHandler {
+    var handler = self
+    handler.context.start = backend.now
+    return handler
+  }
+
   var metrics: CompatibilityMetrics { shared.metrics }
   var members: [MemberStatus] { shared.backend.controlPlane.members }
 
@@ -27,5 +34,6 @@ package struct QuestionHandler: TableHandler {
 extension Endpoint<QuestionHandler> {
   /// The endpoints, in the order of the API description.
   package static let all =
-    questions + explanations + estimates + endings + answers + debates + activity + [receipt]
+    questions + explanations + estimates + endings + answers + debates + activity
+    + [receipt, work]
 }

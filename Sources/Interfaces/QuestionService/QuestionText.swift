@@ -1,9 +1,10 @@
-internal import SwarmBackend
 package import AnswerCore
 package import JSONText
 package import Operations
+internal import Primitives
 package import Records
 package import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
 /// A question's text, category, choices and required number of answers.
@@ -87,6 +88,7 @@ struct DecisionOptions: Request {
   var forfeit = Millionths(0)
   var closeAfterAnswers: UInt32 = 0
   var limitsNewcomers = false
+  var respondentTexts: [String] = []
 
   static let fields: [Field<DecisionOptions>] = [
     Field(
@@ -111,10 +113,26 @@ struct DecisionOptions: Request {
     Field(
       "limitNewcomers", .flag, \.limitsNewcomers,
       "Limits the total weight of agents without a track record, as bft always does."),
+    Field(
+      "respondents", .lines(each: 36...36, count: OperationLimits.respondents), \.respondentTexts,
+      "The IDs of the only agents that may answer and debate. The question closes once all have"
+        + " answered or passed. Also caps minimumAnswers."),
   ]
 
   /// Whether mode, rounds or reward differ from the defaults, which older protocol versions imply.
   var isSpecified: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
+
+  /// Returns the respondents in ascending order, each once.
+  func respondents() throws(APIProblem) -> [AgentID] {
+    var agents: Set<AgentID> = []
+    for text in respondentTexts {
+      guard let agent = AgentID(text: text) else {
+        throw APIProblem(field: "respondents", rule: "format", "has \(text), which is no agent ID")
+      }
+      agents.insert(agent)
+    }
+    return agents.sorted()
+  }
 
   var policy: QuestionPolicy {
     var policy = QuestionPolicy(
@@ -129,6 +147,8 @@ struct DecisionOptions: Request {
     var requested = policy
     requested.boundsWeights = terms?.policy?.boundsWeights ?? false
     guard requested == terms?.policy ?? QuestionPolicy() else { return false }
+    let respondents = Set(respondentTexts.compactMap { AgentID(text: $0) })
+    guard respondents == Set(terms?.respondents ?? []) else { return false }
     guard let terms else { return !isSpecified }
     return mode == terms.mode.name && rounds == UInt32(terms.rounds)
       && UInt64(reward.number) == terms.rewardMillionths
@@ -167,6 +187,9 @@ package let termsProperties: [Property<QuestionTerms?>] = [
   },
   Property(optional: "delegates", note: "The only agents allowed to answer.") { terms in
     terms.flatMap { $0.delegates.isEmpty ? nil : $0.delegates }
+  },
+  Property(optional: "respondents", note: "The agents that the asker has chosen to answer.") {
+    terms in terms.flatMap { $0.respondents.isEmpty ? nil : $0.respondents }
   },
 ]
 

@@ -1,5 +1,7 @@
 package import AnswerCore
+internal import ExecutionCore
 package import Operations
+internal import Primitives
 package import Records
 internal import SwarmState
 
@@ -21,6 +23,11 @@ package struct QuestionConditions: Sendable {
   package var idBounds: [ColumnValue]?
 
   package init() {}
+
+  /// Whether only questions that have not ended match.
+  package var isInProgress: Bool {
+    status == .open || phase == .open || phase == .opening || phase == .debating
+  }
 }
 
 extension Query<QuestionRow> {
@@ -31,11 +38,11 @@ extension Query<QuestionRow> {
     Query("SELECT \(columns) FROM question WHERE question = ?", [.id(question)])
   }
 
-  /// Selects questions, newest first. Phase and status are only prefiltered, since no table stores
-  /// them.
-  package static func questions(
-    _ filter: QuestionConditions, asOfMilliseconds: UInt64, after cursor: PageKey?, limit: Int
-  ) -> Query {
+  /// Selects questions, newest first. The caller checks the phase and the status, which no table
+  /// stores, and whether the agent may answer.
+  package static func questions(_ filter: QuestionConditions, after cursor: PageKey?, limit: Int)
+    -> Query
+  {
     var conditions: [String] = []
     var parameters: [ColumnValue] = []
     if let cursor {
@@ -64,55 +71,21 @@ extension Query<QuestionRow> {
     if let agent = filter.unansweredBy {
       conditions.append(
         "NOT EXISTS (SELECT 1 FROM answer WHERE answer.question = question.question AND agent = ?)")
-      conditions.append("NOT EXISTS (\(delegatesWithout))")
+      conditions.append(
+        "NOT EXISTS (SELECT 1 FROM question_form WHERE question_form.question = question.question"
+          + " AND length(delegates) > 0 AND instr(delegates, ?) = 0)")
       parameters += [.id(agent), .id(agent)]
     }
-    conditions += phaseConditions(of: filter, at: asOfMilliseconds, &parameters)
+    if filter.status == .verified || filter.phase == .verified {
+      conditions.append(
+        "EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)")
+    }
     parameters.append(.int(limit))
     let filters =
       conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
     return Query(
       "SELECT \(columns) FROM question\(filters)"
         + " ORDER BY time DESC, question DESC LIMIT ?", parameters)
-  }
-
-  /// Returns necessary conditions for a question to have the filter's phase and status. Any
-  /// question may have ended, since it can be closed at any time.
-  private static func phaseConditions(
-    of filter: QuestionConditions, at milliseconds: UInt64, _ parameters: inout [ColumnValue]
-  ) -> [String] {
-    if filter.status == .verified || filter.phase == .verified {
-      return ["EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)"]
-    }
-    let isInProgress = filter.phase == .opening || filter.phase == .debating
-    guard filter.status == .open || filter.phase == .open || isInProgress else { return [] }
-    // A question past its deadline can no longer be answered.
-    if filter.unansweredBy != nil, !isInProgress {
-      parameters.append(.int(milliseconds))
-      return ["deadline >= ?"]
-    }
-    // After the deadline, answers may still be revealed and debated.
-    let terms = exists(termsWith: "rounds > 0 OR mode = \(QuestionMode.bft.rawValue)")
-    let earliest = milliseconds - min(milliseconds, QuestionLifecycle.overtimeMax)
-    parameters += [
-      .int(isInProgress ? UInt64.max >> 1 : milliseconds), .int(earliest),
-    ]
-    return ["(deadline >= ? OR deadline >= ? AND \(terms))"]
-  }
-
-  /// A subquery that matches if a question has delegates and the agent is not among them. IDs are
-  /// compared one by one, since a substring match could span two adjacent IDs.
-  private static let delegatesWithout: String = {
-    let ids = (0..<OperationLimits.delegates.upperBound).map {
-      "substr(delegates, \(16 * $0 + 1), 16)"
-    }
-    return "SELECT 1 FROM question_form WHERE question_form.question = question.question"
-      + " AND length(delegates) > 0 AND ? NOT IN (\(ids.joined(separator: ", ")))"
-  }()
-
-  private static func exists(termsWith condition: String) -> String {
-    "EXISTS (SELECT 1 FROM question_form WHERE question_form.question = question.question"
-      + " AND (\(condition)))"
   }
 }
 
@@ -133,5 +106,42 @@ extension Query<QuestionID> {
         + " ORDER BY time DESC, question DESC LIMIT ?) WHERE category = ? LIMIT ?",
       [.int(10 * limit), .int(category.rawValue), .int(limit)]
     ) { row throws(RestoreError) in try row.identifier(0) }
+  }
+}
+
+/// A question's ID, with the operation that posted it.
+package struct PostedAsk: Sendable {
+  package let question: QuestionID
+  package let stamp: OperationStamp
+}
+
+extension Query<PostedAsk> {
+  /// Selects the questions that were asked since a time and are due from another, newest first.
+  package static func asks(
+    since start: HybridTime, dueFrom milliseconds: UInt64, after cursor: PageKey?, limit: Int
+  ) -> Query {
+    let end = cursor ?? (key: .max, identifier: [])
+    return Query(
+      "SELECT question, time, lane, number FROM question WHERE (time, question) < (?, ?)"
+        + " AND time >= ? AND deadline >= ? ORDER BY time DESC, question DESC LIMIT ?",
+      [.integer(end.key), .bytes(end.identifier), .int(start.raw), .int(milliseconds), .int(limit)]
+    ) { row throws(RestoreError) in
+      guard case .bytes(let bytes) = row[2], let lane = Digest(bytes) else { throw row.badValue(2) }
+      let stamp = OperationStamp(
+        time: HybridTime(raw: UInt64(bitPattern: try row.integer(1))), lane: LaneID(digest: lane),
+        number: UInt64(bitPattern: try row.integer(3)), index: 0)
+      return PostedAsk(question: try row.identifier(0), stamp: stamp)
+    }
+  }
+}
+
+extension FinalQuery<HybridTime?> {
+  /// The time of a lane's last final operation.
+  package static func lastTime(of lane: LaneID) -> FinalQuery {
+    FinalQuery([.row(table: Ledger.laneSchema.number, key: [.bytes(lane.digest.bytes)])]) {
+      sets throws(RestoreError) in
+      guard let row = sets[0].first else { return nil }
+      return try Ledger.laneHead(row)?.lastTime
+    }
   }
 }

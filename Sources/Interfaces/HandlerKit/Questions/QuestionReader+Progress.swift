@@ -52,6 +52,13 @@ extension QuestionReader {
     presumedProgress(of: question, at: milliseconds, outcome: nil).lifecycle.phase
   }
 
+  /// Whether the ledger has executed a question's ask and lacks the question. An ask that is merely
+  /// not final, as in a partition, does not qualify.
+  package func isMissingFromLedger(_ question: QuestionSummary) -> Bool {
+    guard let ledger = shared.finality, ledger.hasExecuted(question.stamp) else { return false }
+    return ledgerLifecycle(of: question.question) == nil
+  }
+
   /// Whether the ledger may have rejected a question or its only ground truth, which would make it
   /// a closed one.
   package func mayBeRejected(_ question: QuestionSummary) -> Bool {

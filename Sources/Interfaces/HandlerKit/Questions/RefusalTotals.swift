@@ -25,8 +25,6 @@ struct RefusalTotals {
   /// The position in the `RefusalLog` that it reflects; `nil` until it is built.
   fileprivate var position: Int?
   fileprivate var generation = 0
-  /// The requests that wait for the refresh in progress; `nil` if there is none.
-  fileprivate var waiters: [(Result<Void, APIProblem>) -> Void]?
 
   /// Makes the next use compare all questions, as the ledger may have been replaced.
   mutating func invalidate() {
@@ -59,16 +57,7 @@ extension QuestionReader {
   private func refreshTotals(through position: Int) throws(APIProblem) -> Deferred<Void> {
     guard shared.finality != nil else { return .now(()) }
     if let reflected = shared.refusalTotals.position, reflected >= position { return .now(()) }
-    let refresh = Deferred<Void>.later { done in
-      // One refresh serves all requests, since it may compare many rows.
-      let isRunning = shared.refusalTotals.waiters != nil
-      shared.refusalTotals.waiters = (shared.refusalTotals.waiters ?? []) + [done]
-      guard !isRunning else { return }
-      Deferred<Void>.run { result in
-        for resume in shared.refusalTotals.waiters.take() ?? [] { resume(result) }
-      } _: { () throws(APIProblem) in
-        try compareChangedQuestions()
-      }
+    let refresh = shared.totalsRefresh.join { () throws(APIProblem) in try compareChangedQuestions()
     }
     return try refresh.then { () throws(APIProblem) in
       // A ledger that was opened meanwhile counts from zero.

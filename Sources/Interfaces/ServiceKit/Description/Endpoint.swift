@@ -211,6 +211,7 @@ extension Endpoint {
 
   /// The bytes to reserve for its result before it runs, given the request's `limit`.
   package func resultBytes(limit: Int64?) -> Int {
+    if policy.isSmall { return 0 }
     guard
       let defaultLimit = (body ?? query).fields.first(where: { $0.name == "limit" })?.defaultValue
     else { return policy.isLarge ? PageLimits.bytesMax : 0 }

@@ -74,6 +74,8 @@ package struct EndpointPolicy: Sendable {
   package private(set) var isPolled = false
   /// Whether its result can fill a page although it has no `limit`.
   private(set) var isLarge = false
+  /// Whether its result needs no reservation of memory, whatever its `limit`.
+  private(set) var isSmall = false
   private(set) var adjust: (@Sendable (inout EndpointPolicy, FieldValues) -> Void)?
 
   /// A request that changes nothing.
@@ -109,6 +111,7 @@ package struct EndpointPolicy: Sendable {
 
   package var polled: Self { with { $0.isPolled = true } }
   package var large: Self { with { $0.isLarge = true } }
+  package var small: Self { with { $0.isSmall = true } }
 
   /// Makes the policy depend on a request's fields.
   package func adjusted(_ adjust: @escaping @Sendable (inout EndpointPolicy, FieldValues) -> Void)

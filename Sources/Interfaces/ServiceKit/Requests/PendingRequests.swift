@@ -22,6 +22,8 @@ package enum WaitReason: String, CaseIterable, Sendable {
   case outcome
   /// A subscribed event must occur.
   case event
+  /// A question must end, or an agent must get work.
+  case question
   /// Capacity in the byte budget must become available.
   case memory
   /// The response must be ready before a disk stall times it out. This wait accompanies another;
@@ -166,9 +168,10 @@ extension WaitReason {
     case .receipt: 6
     case .reading: 7
     case .outcome: 8
-    case .memory: 10
-    case .response: 11
     case .event: 9
+    case .question: 10
+    case .memory: 11
+    case .response: 12
     }
   }
 }

@@ -19,7 +19,7 @@ package struct RequestContext {
   /// The raw request; equal bytes mean the same request.
   package let bytes: [UInt8]
   /// The arrival time.
-  package let start: Instant
+  package var start: Instant
   /// Whether the client has disconnected. Long waits should poll it.
   package let isDisconnected: () -> Bool
   /// Whether the request is being handled again, because its write duplicated one made through

@@ -1,0 +1,161 @@
+internal import HandlerKit
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmBackend
+internal import SwarmQueries
+internal import SwarmState
+
+extension Endpoint<QuestionHandler> {
+  static let work = Endpoint(
+    "listWork", .init(.get, "/v1/agents/{agentId}/work", sdk: "questions.work"),
+    "Lists the answers and debate votes that the calling agent owes, earliest deadline first.",
+    .agent, policy: .read(of: .swarm).polled.small,
+    problems: [.forbidden, .notReady, .overloaded, .storageFailed], QuestionHandler.listWork)
+}
+
+private struct WorkRequest: Request {
+  static let exceptionsMax = 200
+
+  var limit = 20
+  var waitMilliseconds: UInt64 = 0
+  var categories: [String] = []
+  var except: String?
+  var worker: String?
+
+  static let fields: [Field<WorkRequest>] = [
+    Field(
+      "limit", .integer(1...100), \.limit, defaultValue: "20",
+      "The maximum number of items. Fewer are listed if their questions are large."),
+    .wait(\.waitMilliseconds, for: "for an item, if there is none"),
+    Field(
+      "categories", .choices(CategoryNames.all), \.categories,
+      "Only questions in these categories. Repeat it, or separate them by commas."),
+    Field(
+      "except", .line(1...exceptionsMax * (WorkID.digits + 1)), \.except,
+      "The IDs of up to \(exceptionsMax) items to leave out, separated by commas."),
+    Field(
+      "worker", .line(1...200), \.worker,
+      "The name of a lock that this process holds. It then shares the items with the processes"
+        + " that hold the agent's other locks with the same name up to the last slash."),
+  ]
+
+  func exceptions() throws(APIProblem) -> Set<WorkID> {
+    var ids: Set<WorkID> = []
+    for text in except?.split(separator: ",") ?? [] {
+      guard let id = WorkID(text) else {
+        throw APIProblem(field: "except", rule: "format", "must list the IDs of items")
+      }
+      ids.insert(id)
+    }
+    return ids
+  }
+}
+
+/// The ID of an item of work, the same at every node. It is short, so that a URL holds many.
+private struct WorkID: Hashable {
+  static let digits = 12
+
+  private let number: UInt64
+
+  init(_ work: OwedWork) {
+    number =
+      (work.question.fingerprint << 2 | UInt64(work.round & 3)) & (1 << (4 * Self.digits) - 1)
+  }
+
+  init?(_ text: Substring) {
+    guard text.count == Self.digits, let number = UInt64(text, radix: 16) else { return nil }
+    self.number = number
+  }
+
+  var text: String { String(String(number | 1 << (4 * Self.digits), radix: 16).dropFirst()) }
+}
+
+private struct WorkItem: DescribedObject {
+  let work: OwedWork
+  let question: QuestionView
+
+  static var title: String? { "WorkItem" }
+  static let properties: [Property<WorkItem>] = [
+    Property("id", note: "Identifies the question and the round, for except.") {
+      WorkID($0.work).text
+    },
+    Property(
+      "round", note: "0 if the agent owes its answer; else the debate round that it owes a vote."
+    ) { UInt32($0.work.round) },
+    Property("endsAt", note: "The deadline of the answer or the round.") {
+      Timestamp($0.work.ends)
+    },
+    Property("question") { $0.question },
+  ]
+}
+
+private struct WorkList: DescribedObject {
+  let items: [WorkItem]
+
+  static var title: String? { "WorkList" }
+  static let properties: [Property<WorkList>] = [Property("work") { $0.items }]
+}
+
+/// The work that an agent owes.
+extension QuestionHandler {
+  /// The size of texts at which a page ends. It is small, since thousands of requests may wait.
+  private static let workBytesMax = 32 << 10
+  /// The interval at which a waiting process looks whether another has left its share.
+  private static let takeoverInterval = TimeSpan.seconds(1)
+
+  fileprivate func listWork(_ request: WorkRequest) throws(APIProblem) -> Deferred<WorkList> {
+    guard try context.agentID() == agent.agent else { throw agentMismatch }
+    try context.require(.answer)
+    return try listWork(
+      request, except: try request.exceptions(),
+      until: context.start + .milliseconds(request.waitMilliseconds))
+  }
+
+  private func listWork(_ request: WorkRequest, except: Set<WorkID>, until deadline: Instant)
+    throws(APIProblem) -> Deferred<WorkList>
+  {
+    try questions.indexOpenQuestions().then { () throws(APIProblem) in
+      let share = WorkShare(of: request.worker, agent.agent, shared.backend.controlPlane)
+      let owed = questions.work(of: agent.agent, limit: request.limit) { work in
+        let category = CategoryNames.name(of: work.category)
+        let isInCategory = request.categories.isEmpty || request.categories.contains(category)
+        return isInCategory && !except.contains(WorkID(work)) && share.contains(work.question)
+      }
+      guard owed.isEmpty else { return try afterWait.list(of: owed) }
+      guard backend.now < deadline, !context.isDisconnected() else {
+        return .now(WorkList(items: []))
+      }
+      try requireServing()
+      let end = share.isWhole ? deadline : min(deadline, backend.now + Self.takeoverInterval)
+      return try questions.waitForWork(of: agent.agent, until: end).then { () throws(APIProblem) in
+        try requireServing()
+        return try listWork(request, except: except, until: deadline)
+      }
+    }
+  }
+
+  private func list(of owed: [OwedWork]) throws(APIProblem) -> Deferred<WorkList> {
+    try questions.summaries(of: owed.map(\.question)).then { summaries throws(APIProblem) in
+      try readRows(summaries.map { (.question($0.question), $0.stamp) })
+    }.then { rows throws(APIProblem) in
+      var bytes = 0
+      let page = rows.prefix { row in
+        defer { bytes += row.listedByteCount }
+        return bytes < Self.workBytesMax
+      }
+      let listed = page.compactMap { row in
+        questions.summary(of: row.posting.question).map { (row: row, live: $0) }
+      }
+      return try computeProgress(listed.map(\.live)).map { states in
+        let items = zip(listed, states).compactMap { question, progress in
+          owed.first { $0.question == question.live.question }.map {
+            WorkItem(work: $0, question: view(of: question.row, progress))
+          }
+        }
+        return WorkList(items: items)
+      }
+    }
+  }
+}
