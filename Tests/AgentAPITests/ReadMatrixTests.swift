@@ -24,6 +24,7 @@ struct ReadMatrixTests {
       if path == "/v1/questions" {
         return [path] + ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"].map { "\(path)?status=\($0)" }
       }
+      if member.key.hasSuffix("/work") { return ["/v1/agents/me/work"] }
       let targets =
         path.contains("{agentId}")
         ? ReadScenario.agents.map { path.replacing("{agentId}", with: "\($0)") } : [path]
@@ -36,7 +37,9 @@ struct ReadMatrixTests {
   private func responses(of http: TestClient) -> [String: JSONValue] {
     var responses: [String: JSONValue] = [:]
     for target in Self.targets {
-      let reply = http.get(target, token: ReadScenario.token(of: 2))
+      // An agent whose answer was refused cannot answer again, so this one has given none.
+      let agent = target.hasSuffix("/work") ? 6 : 2
+      let reply = http.get(target, token: ReadScenario.token(of: agent))
       // Only a signed swarm has receipts.
       #expect(reply.status == (target.contains("/receipt") ? 422 : 200), "\(target): \(reply.text)")
       responses[target] = reply.json.removing(fields: ["asOf", "eventsAfter"])

@@ -79,6 +79,8 @@ final class TestNode {
   private(set) var ledger: Ledger?
   /// The ledger's summary. Tests of one state of a question set it on a node without finality.
   var finalSummary = FinalSummary()
+  /// Whether the ledger's events reach the feed. Otherwise a test scripts them.
+  var reportsFinalEvents = false
   let control = ControlLog()
   let requestWaits = PendingRequests()
   /// Status that only a real process has, such as its connections.
@@ -328,6 +330,9 @@ final class TestNode {
     let executed = must { try ledger.execute(block, into: &changes) }
     for (edit, row) in zip(changes.edits, changes.rows) {
       ledgerRows[edit.key] = row.isRemoval ? nil : row
+    }
+    if reportsFinalEvents {
+      later { [unowned self] in feedObserver?.becameFinal(executed.events, through: header.height) }
     }
     for result in executed.results { outcomes[result.operation] = (final.block, result.code) }
     return ExecutionReport(
