@@ -1,6 +1,7 @@
 package import ControlCore
 package import ExecutionCore
 internal import FeedCore
+internal import HandlerKit
 package import Records
 internal import ServiceKit
 
