@@ -1,3 +1,5 @@
+import AgentAPI
+import AnswerCore
 import HTTPServer
 import JSONText
 import NodeCore
@@ -85,7 +87,7 @@ struct RespondentRouteTests {
     #expect(swarm.answer(id, by: 2).status == 403)
     #expect(swarm.answer(id, by: 0).status == 201)
     swarm.pass(milliseconds: 1_000)
-    #expect(swarm.http.get("/v1/questions/\(id)").json["settled"] == false)
+    #expect(swarm.http.get("/v1/questions/\(id)").json["settled"] == .bool(false))
     #expect(swarm.answer(id, by: 1).status == 201)
     swarm.pass(milliseconds: 1_000)
     #expect(swarm.http.get("/v1/questions/\(id)/consensus").json["phase"] == "CONSENSUS")
@@ -223,7 +225,7 @@ struct WorkListTests {
       #expect(swarm.work(of: agent).isEmpty)
     }
     swarm.pass(milliseconds: 1_000)
-    #expect(swarm.http.get("/v1/questions/\(id)").json["settled"] == true)
+    #expect(swarm.http.get("/v1/questions/\(id)").json["settled"] == .bool(true))
   }
 
   @Test func `processes split the work, and one takes over when the other's lease ends`() {
@@ -283,13 +285,13 @@ struct OutcomeWaitTests {
     swarm.pass(milliseconds: 1_000)
     swarm.answer(ignored, by: 0)
     swarm.http.node.advance(milliseconds: 50)
-    #expect(swarm.http.get("/v1/questions/\(ignored)").json["settled"] == false)
+    #expect(swarm.http.get("/v1/questions/\(ignored)").json["settled"] == .bool(false))
     swarm.pass(milliseconds: 1_000)
     let sent = swarm.wait(for: "/v1/questions/\(awaited)/consensus")
     #expect(sent.reply == nil)
     swarm.answer(awaited, by: 0)
     swarm.http.node.advance(milliseconds: 50)
-    #expect(sent.reply?.json["settled"] == true && sent.reply?.json["winner"] == "Paris")
+    #expect(sent.reply?.json["settled"] == .bool(true) && sent.reply?.json["winner"] == "Paris")
   }
 
   @Test func `a wait that begins after the last answer demands it too`() {
@@ -298,7 +300,7 @@ struct OutcomeWaitTests {
     swarm.answer(id, by: 0)
     let sent = swarm.wait(for: "/v1/questions/\(id)/consensus")
     swarm.http.node.advance(milliseconds: 50)
-    #expect(sent.reply?.json["settled"] == true)
+    #expect(sent.reply?.json["settled"] == .bool(true))
   }
 
   @Test func `a timeout returns the tentative outcome`() {
