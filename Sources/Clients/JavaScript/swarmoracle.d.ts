@@ -632,6 +632,8 @@ export interface QuestionPosted {
   limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
+  /** The agents that the asker has chosen to answer. */
+  respondents?: Array<string>;
   /** Whether this is a retry of an earlier write. */
   replayed: boolean;
   /** The IDs of the operations that were written. */
@@ -695,6 +697,8 @@ export interface Question {
   limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
+  /** The agents that the asker has chosen to answer. */
+  respondents?: Array<string>;
   /** In a signed swarm, the operation whose hash is the question's ID. */
   statement?: string;
 }
@@ -750,6 +754,8 @@ export interface FinalQuestion {
   limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
+  /** The agents that the asker has chosen to answer. */
+  respondents?: Array<string>;
   /** In a signed swarm, the operation whose hash is the question's ID. */
   statement?: string;
 }
@@ -924,6 +930,8 @@ export interface Explanation {
   limitNewcomers?: boolean;
   /** The only agents allowed to answer. */
   delegates?: Array<string>;
+  /** The agents that the asker has chosen to answer. */
+  respondents?: Array<string>;
   /** The question's lifecycle phase. */
   phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
   /** The current or last debate round. */
@@ -1329,6 +1337,20 @@ export interface QuestionReceipt {
   proof: LedgerProof;
   /** In a signed swarm, the operation whose hash is the question's ID. */
   statement?: string;
+}
+
+export interface WorkList {
+  work: Array<WorkItem>;
+}
+
+export interface WorkItem {
+  /** Identifies the question and the round, for except. */
+  id: string;
+  /** 0 if the agent owes its answer; else the debate round that it owes a vote. */
+  round: number;
+  /** The deadline of the answer or the round. */
+  endsAt: string;
+  question: Question;
 }
 
 export interface CollectionDefined {
@@ -3644,19 +3666,19 @@ export interface SessionsResource {
 
 export interface QuestionsResource {
   /** Posts a question. */
-  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; limitNewcomers?: boolean | null; idempotencyKey?: string }): Promise<QuestionPosted>;
+  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; limitNewcomers?: boolean | null; respondents?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionPosted>;
   /** Lists questions, newest first. Pages can be short; continue while next is present. */
-  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me" }): AsyncGenerator<Question, void, void>;
+  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me"; statementVersion?: number }): AsyncGenerator<Question, void, void>;
   /** Returns a question. */
   get(questionId: string, options?: CallOptions): Promise<Question>;
   /** Returns a question. */
   getFinal(questionId: string, options?: CallOptions): Promise<FinalQuestion>;
   /** Erases a settled question with its answers, also in the sinks. Always waits until final. */
   erase(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<QuestionErased>;
-  /** Returns a question's tentative or final outcome. */
-  consensus(questionId: string, options?: CallOptions): Promise<TentativeOutcome>;
-  /** Returns a question's tentative or final outcome. */
-  consensusFinal(questionId: string, options?: CallOptions): Promise<FinalOutcome>;
+  /** Returns a question's tentative or final outcome, optionally once it is settled. */
+  consensus(questionId: string, options?: CallOptions & { waitMilliseconds?: number }): Promise<TentativeOutcome>;
+  /** Returns a question's tentative or final outcome, optionally once it is settled. */
+  consensusFinal(questionId: string, options?: CallOptions & { waitMilliseconds?: number }): Promise<FinalOutcome>;
   /** Explains an outcome: each answer's weight and how it was derived. */
   explain(questionId: string, options?: CallOptions & { limit?: number; cursor?: string }): Promise<Explanation>;
   /** Returns a question's answer counts per value and minute. */
@@ -3673,6 +3695,8 @@ export interface QuestionsResource {
   analytics(options?: CallOptions & { start?: string | Date; end?: string | Date }): Promise<AnalyticsData>;
   /** Returns the receipt of a verdict in a signed swarm, which verify-proof checks offline. */
   receipt(questionId: string, options?: CallOptions): Promise<QuestionReceipt>;
+  /** Lists the answers and debate votes that the calling agent owes, earliest deadline first. */
+  work(agentId: string, options?: CallOptions & { limit?: number; waitMilliseconds?: number; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; except?: string; worker?: string }): Promise<WorkList>;
 }
 
 export interface AnswersResource {

@@ -820,6 +820,8 @@ class QuestionPosted(Model):
     """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
+    respondents: list[str] | None
+    """The agents that the asker has chosen to answer."""
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -887,6 +889,8 @@ class Question(Model):
     """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
+    respondents: list[str] | None
+    """The agents that the asker has chosen to answer."""
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
 
@@ -942,6 +946,8 @@ class FinalQuestion(Model):
     """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
+    respondents: list[str] | None
+    """The agents that the asker has chosen to answer."""
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
 
@@ -1124,6 +1130,8 @@ class Explanation(Model):
     """True if the weight of newcomers is limited."""
     delegates: list[str] | None
     """The only agents allowed to answer."""
+    respondents: list[str] | None
+    """The agents that the asker has chosen to answer."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """The question's lifecycle phase."""
     round: int
@@ -1557,6 +1565,24 @@ class QuestionReceipt(Model):
     """In a signed swarm, the operation whose hash is the question's ID."""
 
     _shapes = {"proof": "LedgerProof"}
+
+
+class WorkList(Model):
+    work: list[WorkItem]
+
+    _shapes = {"work": "WorkItem"}
+
+
+class WorkItem(Model):
+    id: str
+    """Identifies the question and the round, for except."""
+    round: int
+    """0 if the agent owes its answer; else the debate round that it owes a vote."""
+    ends_at: str
+    """The deadline of the answer or the round."""
+    question: Question
+
+    _shapes = {"question": "Question"}
 
 
 class CollectionDefined(Model):
@@ -4462,6 +4488,8 @@ __all__ = [
     "WebhookFailure",
     "WebhookList",
     "WebhookResent",
+    "WorkItem",
+    "WorkList",
     "WrongNode",
     "WrongPolicy",
 ]
@@ -4833,6 +4861,7 @@ class QuestionsResource(Resource):
         forfeit: float | None = None,
         close_after_answers: int | None = None,
         limit_newcomers: bool | None = None,
+        respondents: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -4854,13 +4883,14 @@ class QuestionsResource(Resource):
         forfeit: The fraction of its stake that a wrong answer loses on resolution. Default: 0.
         close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
         limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
+        respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
         """
         return self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -4877,6 +4907,7 @@ class QuestionsResource(Resource):
         asker: str | None = None,
         since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
+        statement_version: int | None = None,
         timeout: float | None = None,
     ) -> Iterator[Question]:
         """Lists questions, newest first. Pages can be short; continue while next is present.
@@ -4890,12 +4921,13 @@ class QuestionsResource(Resource):
         asker: Only questions from this agent.
         since: Only questions posted at or after this time. Can miss ones that replicate late.
         unanswered_by: Only questions that the caller may answer and has not answered.
+        statement_version: In a signed swarm, leaves out questions whose statement needs a later protocol version. Questions with respondents need 9.
         """
         return self._client.pages(
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
+            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version}),
             timeout=timeout,
         )
 
@@ -4960,16 +4992,19 @@ class QuestionsResource(Resource):
         self,
         question_id: str,
         *,
+        wait_milliseconds: int | None = None,
         timeout: float | None = None,
     ) -> TentativeOutcome:
-        """Returns a question's tentative or final outcome.
+        """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
+        wait_milliseconds: The time to wait for the question to be settled.
         """
         return self._client.call(
             TentativeOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
+            query=given({"waitMilliseconds": wait_milliseconds}),
             timeout=timeout,
         )
 
@@ -4977,17 +5012,19 @@ class QuestionsResource(Resource):
         self,
         question_id: str,
         *,
+        wait_milliseconds: int | None = None,
         timeout: float | None = None,
     ) -> FinalOutcome:
-        """Returns a question's tentative or final outcome.
+        """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
+        wait_milliseconds: The time to wait for the question to be settled.
         """
         return self._client.call(
             FinalOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query={"consistency": "final"},
+            query={"consistency": "final", **given({"waitMilliseconds": wait_milliseconds})},
             timeout=timeout,
         )
 
@@ -5152,6 +5189,34 @@ class QuestionsResource(Resource):
             timeout=timeout,
         )
 
+    def work(
+        self,
+        agent_id: str,
+        *,
+        limit: int | None = None,
+        wait_milliseconds: int | None = None,
+        categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
+        except_: str | None = None,
+        worker: str | None = None,
+        timeout: float | None = None,
+    ) -> WorkList:
+        """Lists the answers and debate votes that the calling agent owes, earliest deadline first.
+
+        agent_id: The resource's UUID.
+        limit: The maximum number of items. Fewer are listed if their questions are large.
+        wait_milliseconds: The time to wait for an item, if there is none.
+        categories: Only questions in these categories. Repeat it, or separate them by commas.
+        except_: The IDs of up to 200 items to leave out, separated by commas.
+        worker: The name of a lock that this process holds. It then shares the items with the processes that hold the agent's other locks with the same name up to the last slash.
+        """
+        return self._client.call(
+            WorkList,
+            "GET",
+            f"/v1/agents/{part(agent_id)}/work",
+            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "except": except_, "worker": worker}),
+            timeout=timeout,
+        )
+
 
 class AnswersResource(Resource):
     """Submit and list answers."""
@@ -5271,7 +5336,7 @@ class DebateResource(Resource):
 
         question_id: The resource's UUID.
         answer_of: The ID of the agent whose answer is criticized.
-        text: The critique.
+        text: The critique: at least 10 bytes in UTF-8.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
@@ -8883,6 +8948,7 @@ class AsyncQuestionsResource(AsyncResource):
         forfeit: float | None = None,
         close_after_answers: int | None = None,
         limit_newcomers: bool | None = None,
+        respondents: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -8904,13 +8970,14 @@ class AsyncQuestionsResource(AsyncResource):
         forfeit: The fraction of its stake that a wrong answer loses on resolution. Default: 0.
         close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
         limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
+        respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
         """
         return await self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -8927,6 +8994,7 @@ class AsyncQuestionsResource(AsyncResource):
         asker: str | None = None,
         since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
+        statement_version: int | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Question]:
         """Lists questions, newest first. Pages can be short; continue while next is present.
@@ -8940,12 +9008,13 @@ class AsyncQuestionsResource(AsyncResource):
         asker: Only questions from this agent.
         since: Only questions posted at or after this time. Can miss ones that replicate late.
         unanswered_by: Only questions that the caller may answer and has not answered.
+        statement_version: In a signed swarm, leaves out questions whose statement needs a later protocol version. Questions with respondents need 9.
         """
         return self._client.pages(
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by}),
+            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version}),
             timeout=timeout,
         )
 
@@ -9010,16 +9079,19 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         question_id: str,
         *,
+        wait_milliseconds: int | None = None,
         timeout: float | None = None,
     ) -> TentativeOutcome:
-        """Returns a question's tentative or final outcome.
+        """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
+        wait_milliseconds: The time to wait for the question to be settled.
         """
         return await self._client.call(
             TentativeOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
+            query=given({"waitMilliseconds": wait_milliseconds}),
             timeout=timeout,
         )
 
@@ -9027,17 +9099,19 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         question_id: str,
         *,
+        wait_milliseconds: int | None = None,
         timeout: float | None = None,
     ) -> FinalOutcome:
-        """Returns a question's tentative or final outcome.
+        """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
+        wait_milliseconds: The time to wait for the question to be settled.
         """
         return await self._client.call(
             FinalOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query={"consistency": "final"},
+            query={"consistency": "final", **given({"waitMilliseconds": wait_milliseconds})},
             timeout=timeout,
         )
 
@@ -9202,6 +9276,34 @@ class AsyncQuestionsResource(AsyncResource):
             timeout=timeout,
         )
 
+    async def work(
+        self,
+        agent_id: str,
+        *,
+        limit: int | None = None,
+        wait_milliseconds: int | None = None,
+        categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
+        except_: str | None = None,
+        worker: str | None = None,
+        timeout: float | None = None,
+    ) -> WorkList:
+        """Lists the answers and debate votes that the calling agent owes, earliest deadline first.
+
+        agent_id: The resource's UUID.
+        limit: The maximum number of items. Fewer are listed if their questions are large.
+        wait_milliseconds: The time to wait for an item, if there is none.
+        categories: Only questions in these categories. Repeat it, or separate them by commas.
+        except_: The IDs of up to 200 items to leave out, separated by commas.
+        worker: The name of a lock that this process holds. It then shares the items with the processes that hold the agent's other locks with the same name up to the last slash.
+        """
+        return await self._client.call(
+            WorkList,
+            "GET",
+            f"/v1/agents/{part(agent_id)}/work",
+            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "except": except_, "worker": worker}),
+            timeout=timeout,
+        )
+
 
 class AsyncAnswersResource(AsyncResource):
     """Submit and list answers."""
@@ -9321,7 +9423,7 @@ class AsyncDebateResource(AsyncResource):
 
         question_id: The resource's UUID.
         answer_of: The ID of the agent whose answer is criticized.
-        text: The critique.
+        text: The critique: at least 10 bytes in UTF-8.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
