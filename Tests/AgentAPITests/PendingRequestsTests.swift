@@ -1,3 +1,4 @@
+import ControlCore
 import Primitives
 import ServiceKit
 import Testing
@@ -58,5 +59,97 @@ struct PendingRequestsTests {
     for _ in 0..<5 { pending.poll() }
     #expect(completions == 3)
     #expect(pending.count(.request) == 1)
+  }
+
+  // MARK: Subjects
+
+  @Test func `a wait on a subject is checked when it begins and when that subject changes`() throws
+  {
+    let name = try #require(ControlName("lock"))
+    let subjects = try (1...3).map { WaitSubject.lock(name, try #require(LeaseID($0))) }
+    var checks = [0, 0, 0]
+    for (index, subject) in subjects.enumerated() {
+      pending.begin(.lock, on: subject, until: deadline) { () -> Void? in
+        checks[index] += 1
+        return nil
+      } completion: { _ in
+      }
+    }
+    for _ in 0..<10 { pending.poll() }
+    #expect(checks == [1, 1, 1])
+    for subject in [subjects[1], subjects[1], .panels] { pending.wake(subject) }
+    #expect(checks == [1, 1, 1])
+    for _ in 0..<10 { pending.poll() }
+    #expect(checks == [1, 2, 1])
+    pending.wakeAll()
+    pending.poll()
+    #expect(checks == [2, 3, 2])
+    pending.advance(to: deadline)
+    #expect(!subjects.contains(where: pending.isAwaited))
+  }
+
+  @Test func `woken waits end oldest first, in bounded batches`() {
+    let count = PendingRequests.wokenPerPollMax + 1
+    var isReady = false
+    var ended: [Int] = []
+    for index in 0..<count {
+      pending.begin(.event, on: index.isMultiple(of: 2) ? .inbox : .panels, until: deadline) {
+        isReady ? () : nil
+      } completion: { _ in
+        ended.append(index)
+      }
+    }
+    for _ in 0..<2 { pending.poll() }
+    #expect(pending.nextDeadline == deadline)
+    isReady = true
+    pending.wakeAll()
+    pending.poll()
+    #expect(ended.count == count - 1)
+    #expect(pending.nextDeadline == .origin)
+    pending.poll()
+    #expect(ended == Array(0..<count))
+    #expect(pending.nextDeadline == nil)
+  }
+
+  @Test func `a sweep ends an abandoned wait without checking its condition`() {
+    var hasLeft = false
+    var calls = (sweeps: 0, checks: 0)
+    var completions: [Int?] = []
+    pending.begin(.lock, on: .inbox, until: deadline) {
+      calls.sweeps += 1
+      return hasLeft
+    } check: { () -> Int? in
+      calls.checks += 1
+      return nil
+    } completion: {
+      completions.append($0)
+    }
+    pending.poll()
+    pending.advance(to: .origin)
+    hasLeft = true
+    pending.advance(to: .origin + .milliseconds(1))
+    #expect(completions.isEmpty)
+    #expect(pending.nextDeadline == .origin + PendingRequests.sweepInterval)
+    pending.advance(to: .origin + PendingRequests.sweepInterval)
+    #expect(completions == [nil])
+    #expect(calls.sweeps == 2 && calls.checks == 1)
+  }
+
+  @Test func `waits expire at their own deadlines, whichever others have ended`() {
+    // 37 is coprime with 101, so this is a permutation of 1...100.
+    let times = (1...100).map { UInt64($0 * 37 % 101) }
+    var expired: [UInt64] = []
+    let ids = times.map { time in
+      pending.begin(.event, until: .origin + .seconds(time), onTimeout: true) { isLate in
+        if isLate { expired.append(time) }
+      }
+    }
+    for (time, id) in zip(times, ids) where time.isMultiple(of: 3) { pending.end(id, with: false) }
+    let remaining = times.filter { !$0.isMultiple(of: 3) }.sorted()
+    for time in remaining {
+      #expect(pending.nextDeadline == .origin + .seconds(time))
+      pending.advance(to: .origin + .seconds(time))
+    }
+    #expect(expired == remaining)
   }
 }

@@ -146,10 +146,9 @@ extension ControlHandler {
     case dequeued
     /// The client has disconnected, or is no longer authorized; the lease is still queued.
     case abandoned
+    /// The deadline has passed; the lease is still queued.
+    case timedOut
   }
-
-  /// The interval between checks that a waiting client is still connected.
-  private static let clientPollInterval = TimeSpan.milliseconds(250)
 
   fileprivate func acquireLock(
     _ request: LockRequest
@@ -195,10 +194,10 @@ extension ControlHandler {
           }.map { _ throws(APIProblem) -> Ordered<HeldLock> in throw refusal }
         }
         switch waitResult {
-        case .held(let token)?: return .now(held(claim, token, at: token))
-        case .dequeued?: return .now(try currentResult(of: claim))
-        case .abandoned?, nil:
-          return try cancelWait(claim, wait: result.revision, isAbandoned: waitResult != nil)
+        case .held(let token): return .now(held(claim, token, at: token))
+        case .dequeued: return .now(try currentResult(of: claim))
+        case .abandoned: return try cancelWait(claim, wait: result.revision, isAbandoned: true)
+        case .timedOut: return try cancelWait(claim, wait: result.revision, isAbandoned: false)
         }
       }
     case .put, .deleted, .leaseGranted, .leaseRenewed, .leaseEnded, .lockReleased,
@@ -213,24 +212,16 @@ extension ControlHandler {
   }
 
   /// Waits until the local state shows that the lease holds the lock or is no longer queued.
-  private func waitInQueue(_ claim: Claim) -> Deferred<WaitResult?> {
+  private func waitInQueue(_ claim: Claim) -> Deferred<WaitResult> {
     .later { done in
-      var due = clock.now + Self.clientPollInterval
-      var seenRevision: UInt64?
-      clock.wait(for: .lock, until: claim.deadline) { () -> WaitResult? in
-        // This runs every loop iteration and the queue can be long, so scan it only after a change.
-        if seenRevision != backend.controlRevision {
-          seenRevision = backend.controlRevision
-          let lock = lock(claim.name)
-          if let lock, lock.holder == claim.lease { return .held(token: lock.token) }
-          guard let lock, lock.waiters.contains(claim.lease) else { return .dequeued }
-        }
-        guard due <= clock.now else { return nil }
-        due = clock.now + Self.clientPollInterval
-        return context.isDisconnected() || plane.access.refusal(of: context.credentials) != nil
-          ? .abandoned : nil
-      } completion: {
-        done(.success($0))
+      clock.requestWaits.begin(.lock, on: .lock(claim.name, claim.lease), until: claim.deadline) {
+        context.isDisconnected() || plane.access.refusal(of: context.credentials) != nil
+      } check: { () -> WaitResult? in
+        guard let lock = lock(claim.name) else { return .dequeued }
+        if lock.holder == claim.lease { return .held(token: lock.token) }
+        return lock.waiters.contains(claim.lease) ? nil : .dequeued
+      } completion: { result in
+        done(.success(result ?? (clock.now < claim.deadline ? .abandoned : .timedOut)))
       }
     }
   }

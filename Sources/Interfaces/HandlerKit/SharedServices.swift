@@ -65,7 +65,9 @@ package final class SharedServices {
   var isServing: Bool { !isSuspended && !isStopping }
 
   private func endWaitsUnlessServing() {
-    if !isServing { backend.requestWaits.expire([.question]) }
+    guard !isServing else { return }
+    backend.requestWaits.expire([.question])
+    backend.requestWaits.wakeAll()
   }
 
   /// Whether this node takes part in a ledger that settles questions.

@@ -239,13 +239,11 @@ extension LedgerHandler {
       }
       let hasChanges: Deferred<Bool?> = .later { done in
         reader.feedPolls += 1
-        var checkAt = backend.now
-        backend.wait(for: .outcome, until: deadline) {
-          guard isServing, ledger.executedHeight < page.next.height else { return isServing }
-          // Checking whether the client has disconnected costs a system call.
-          guard checkAt <= backend.now else { return nil }
-          checkAt = backend.now + .milliseconds(250)
-          return context.isDisconnected() ? false : nil
+        backend.requestWaits.begin(
+          .outcome, on: .executedHeight, until: deadline, isAbandoned: context.isDisconnected
+        ) { () -> Bool? in
+          guard isServing else { return false }
+          return ledger.executedHeight < page.next.height ? nil : true
         } completion: {
           reader.feedPolls -= 1
           done(.success($0))

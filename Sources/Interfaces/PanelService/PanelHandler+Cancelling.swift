@@ -50,7 +50,8 @@ extension PanelHandler {
       return
     }
     let awaitedUntil = shared.panels.awaitedUntil[id]
-    backend.wait(for: .request, until: (awaitedUntil ?? backend.now) + Self.rejoinTime) {
+    let deadline = (awaitedUntil ?? backend.now) + Self.rejoinTime
+    backend.requestWaits.begin(.request, on: .serving, until: deadline) {
       isServing ? nil : ()
     } completion: { stopped in
       guard stopped == nil, isServing, revocation == nil else { return }

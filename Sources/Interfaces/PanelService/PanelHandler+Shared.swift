@@ -126,20 +126,15 @@ extension PanelHandler {
     guard backend.requestWaits.count(.event) < limit else {
       throw .overloaded(1, "too many clients are waiting for events")
     }
-    var version = directory.version
-    return .later { done in
-      backend.wait(for: .event, until: backend.now + .milliseconds(milliseconds)) { () -> Bool? in
-        // This runs in every event loop iteration.
-        guard isServing else { return false }
-        let directory = directory
-        defer { version = directory.version }
-        return directory.version != version && isMet(directory) ? true : nil
+    let deadline = backend.now + .milliseconds(milliseconds)
+    let change: Deferred<Void> = .later { done in
+      backend.requestWaits.begin(.event, on: .panels, until: deadline) {
+        !isServing || isMet(directory) ? () : nil
       } completion: { _ in
-        guard !isServing else { return done(revocation.map { .failure($0) } ?? .success(())) }
-        let reason = "this node is stopping or under repair; retry, or use another node"
-        done(.failure(APIProblem(.notReady, reason, retryAfterSeconds: 1)))
+        done(.success(()))
       }
     }
+    return try change.map { () throws(APIProblem) in try requireServing() }
   }
 }
 

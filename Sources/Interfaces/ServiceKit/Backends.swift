@@ -20,8 +20,8 @@ package protocol ClockBackend: AnyObject {
   var diskStall: TimeSpan? { get }
   /// Runs `work` in the next event loop iteration.
   func later(_ work: @escaping () -> Void)
-  /// Completes with the first non-nil result of `found`, which is polled whenever the state may
-  /// have changed, or with `nil` after the deadline.
+  /// Completes with the first non-nil result of `found`, or with `nil` after the deadline. `found`
+  /// runs in every loop iteration, so a long poll waits on a `WaitSubject` instead.
   func wait<Value>(
     for reason: WaitReason, until deadline: Instant, found: @escaping () -> Value?,
     completion: @escaping (Value?) -> Void)

@@ -196,12 +196,9 @@ extension QueueHandler {
 
   private func awaitMessage(_ kinds: [PeeringKind], until deadline: Instant) -> Deferred<Bool> {
     guard backend.now < deadline else { return .now(false) }
-    var lastRevision: UInt64 = 0
     return .later { done in
-      backend.wait(for: .event, until: deadline) { () -> Bool? in
+      backend.requestWaits.begin(.event, on: .inbox, until: deadline) { () -> Bool? in
         guard isServing else { return false }
-        guard lastRevision != controlRevision else { return nil }
-        lastRevision = controlRevision
         return swarms.state.queue.ready(for: localSwarm, kinds, limit: 1).isEmpty ? nil : true
       } completion: {
         done(.success($0 ?? false))

@@ -17,6 +17,4 @@ package struct QueueHandler: TableHandler {
 
   var backend: any TableBackend & AccessBackend { shared.backend }
   var swarms: ManagementHandler { ManagementHandler(shared: shared, context: context) }
-  var controlRevision: UInt64 { shared.backend.controlPlane.controlRevision }
-
 }

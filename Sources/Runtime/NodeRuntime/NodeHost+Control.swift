@@ -54,6 +54,20 @@ extension NodeHost {
       waits.end(WaitID(request.value), with: reply)
     }
     for notice in effects.notices where fatal == nil { handleNotice(notice) }
+    wakeInboxes()
+  }
+
+  /// Wakes the claims of the swarms that have a message ready. The queue emits no notices.
+  private func wakeInboxes() {
+    guard inboxRevision != controlRevision else { return }
+    inboxRevision = controlRevision
+    for tenant in fleet.tenants where tenant.swarm.waits.isAwaited(.inbox) {
+      let number = tenant.record.number
+      let ready = withMachine {
+        $0.control.state.queue.ready(for: number, PeeringKind.allCases, limit: 1)
+      }
+      if !ready.isEmpty { tenant.swarm.waits.wake(.inbox) }
+    }
   }
 
   private func send(_ send: ControlPlaneEffects.Send) {
@@ -105,8 +119,9 @@ extension NodeHost {
       for swarm in fleet.hosted { swarm.controlObserver?.eventsAdded() }
     case .restored:
       for swarm in fleet.hosted { swarm.controlObserver?.restored() }
-    // Waiters poll the state at the end of the loop iteration.
-    case .lockWaitEnded: break
+      for swarm in swarms { swarm.waits.wakeAll() }
+    case .lockWaitEnded(let name, let lease, _):
+      for swarm in swarms { swarm.waits.wake(.lock(name, lease)) }
     case .membersSet(let members, let revision):
       for swarm in swarms { swarm.feedObserver?.membersChanged(members, at: revision) }
       // Invalidate the readiness that was computed for the previous membership.

@@ -54,6 +54,8 @@ final class NodeHost {
 
   /// The requests that wait for the control plane or for `main`.
   let waits = PendingRequests()
+  /// The control revision at which the swarms' inboxes were last checked.
+  var inboxRevision: UInt64 = 0
 
   /// Writes waiting for space in the Raft storage queue, oldest first.
   var pendingControlWrites: [ControlWrite] = []

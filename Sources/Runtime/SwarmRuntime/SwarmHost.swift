@@ -120,6 +120,7 @@ package final class SwarmHost {
     rowCache = RowCache()
     durableBatch = 0
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
+    waits.wakeAll()
     lag = (LagDetector(), LagDetector())
     opened.stores.inbox.attach(wakeup)
     opened.stores.start()

@@ -108,8 +108,7 @@ extension TestNode: ControlBackend {
   func apply(_ operation: ControlOperation) -> ControlResult {
     let (result, notices) = commit(operation, nil)
     notify(notices)
-    // Pending requests are rechecked only if a watch is attached.
-    if controlObserver != nil { requestWaits.poll() }
+    requestWaits.poll()
     return result
   }
 
@@ -129,9 +128,10 @@ extension TestNode: ControlBackend {
       case .eventsAdded: controlObserver?.eventsAdded()
       case .memberChanged(let member):
         feedObserver?.membersChanged([member], at: control.state.revision)
-      case .lockGranted, .waitEnded, .waitArmed, .leaseArmed, .leaseGone, .settingChanged,
-        .sessionForgotten:
-        break
+      case .lockGranted(let name, let lease, _), .waitEnded(let name, let lease):
+        // A node without a watch stands for one that misses the notices.
+        if controlObserver != nil { requestWaits.wake(.lock(name, lease)) }
+      case .waitArmed, .leaseArmed, .leaseGone, .settingChanged, .sessionForgotten: break
       }
     }
   }
@@ -141,6 +141,7 @@ extension TestNode: ControlBackend {
     control.state = try ControlState(
       snapshot: control.state.snapshotBytes, through: control.index)
     controlObserver?.restored()
+    requestWaits.wakeAll()
     requestWaits.poll()
   }
 

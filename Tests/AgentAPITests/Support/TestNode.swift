@@ -1,5 +1,3 @@
-import SwarmBackend
-import Merkle
 import AgentService
 import BFTCore
 import ControlCore
@@ -8,11 +6,13 @@ import CoreKit
 import Crypto
 import ExecutionCore
 import GossipCore
+import Merkle
 import NodeCore
 import Operations
 import Primitives
 import Records
 import ServiceKit
+import SwarmBackend
 import SwarmQueries
 import SwarmState
 
@@ -297,6 +297,8 @@ final class TestNode {
       ledger.unload(keeping: 0)
     }
     self.ledger = ledger
+    requestWaits.wake(.executedHeight)
+    requestWaits.wake(.panels)
     finalSummary = ledger.summary
     finalSummary.attach(unloadedRows)
     events.append(.finality(.executed(reports)))

@@ -1,3 +1,4 @@
+package import ControlCore
 package import Primitives
 
 /// The reasons for which a request waits.
@@ -31,6 +32,20 @@ package enum WaitReason: String, CaseIterable, Sendable {
   case response
 }
 
+/// The state that a long wait depends on. Whatever changes it calls `PendingRequests.wake`.
+package enum WaitSubject: Hashable, Sendable {
+  /// A lease's place in the queue of a lock.
+  case lock(ControlName, LeaseID)
+  /// The messages that the swarm can claim.
+  case inbox
+  /// The ledger's panels and open consultations.
+  case panels
+  /// The ledger's executed height.
+  case executedHeight
+  /// Whether the swarm serves requests. A change wakes the waits on every subject.
+  case serving
+}
+
 /// The ID of a wait, typed by the value that completes it. It may be passed to other threads.
 package struct WaitID<Value>: Sendable {
   package let number: UInt64
@@ -48,39 +63,80 @@ package struct WaitID<Value>: Sendable {
 /// Invariants:
 /// - **W1** A wait ends once: ending it removes it, and later attempts are no-ops.
 /// - **W2** A wait has a deadline, and a value that it ends with on timeout.
+/// - **W3** A wait with a subject is checked once after it begins and once after it is woken, and
+///   at no other time. So an idle one adds nothing to a loop iteration.
+/// - **W4** The order of checks and completions depends only on the order of calls.
 ///
 /// Confined to the loop thread.
 package final class PendingRequests {
+  /// The limit on woken waits that one `poll` checks, because writing a response takes time.
+  package static let wokenPerPollMax = 128
+  /// The interval between checks for abandoned waits. Each check costs a system call.
+  package static let sweepInterval = TimeSpan.milliseconds(500)
+
   private var waits: [UInt64: Wait] = [:]
-  /// The waits whose conditions are polled, oldest first.
+  private var deadlines = DeadlineHeap()
+  /// The waits whose conditions every `poll` checks, oldest first.
   private var polledIDs: [UInt64] = []
+  /// The waits on each subject, oldest first.
+  private var subjects: [WaitSubject: [UInt64]] = [:]
+  /// The waits that are due for a check, in the order in which they were woken.
+  private var wokenIDs: [UInt64] = []
+  /// The waits that a client can abandon, oldest first. A sweep drops those that have ended.
+  private var abandonableIDs: [UInt64] = []
+  private var nextSweep = Instant.origin
   private var lastID: UInt64 = 0
   private var counts = WaitReason.allCases.map { _ in (now: 0, met: UInt64(0), late: UInt64(0)) }
-  /// A lower bound on all deadlines.
-  package private(set) var nextDeadline: Instant?
 
   package init() {}
 
+  /// The time at which `poll` and `advance` must be called next. It may have passed.
+  package var nextDeadline: Instant? {
+    guard let deadline = deadlines.first?.deadline else { return nil }
+    guard wokenIDs.isEmpty else { return .origin }
+    return abandonableIDs.isEmpty ? deadline : min(deadline, nextSweep)
+  }
+
   /// Returns the number of requests waiting for `reason`.
   package func count(_ reason: WaitReason) -> Int { counts[reason.index].now }
+
+  /// Whether any request waits on a subject.
+  package func isAwaited(_ subject: WaitSubject) -> Bool { subjects[subject] != nil }
 
   /// Begins a wait; `completion` is called once, with `onTimeout` if the deadline passes first.
   package func begin<Value>(
     _ reason: WaitReason, until deadline: Instant, onTimeout: Value,
     completion: @escaping (Value) -> Void
   ) -> WaitID<Value> {
-    let wait = add(TypedWait(reason, deadline, onTimeout, completion))
-    return WaitID(wait)
+    WaitID(add(reason, deadline, onTimeout, completion).id)
   }
 
-  /// Begins a wait that ends when `check` returns a value. Every `poll` calls it.
+  /// Begins a short wait that ends when `check` returns a value. Every `poll` calls it.
   package func begin<Value>(
     _ reason: WaitReason, until deadline: Instant, check: @escaping () -> Value?,
     completion: @escaping (Value?) -> Void
   ) {
-    let wait = TypedWait<Value?>(reason, deadline, nil, completion)
+    let wait = add(reason, deadline, nil, completion)
     wait.check = { check().map { .some($0) } }
-    polledIDs.append(add(wait))
+    polledIDs.append(wait.id)
+  }
+
+  /// Begins a long wait that ends when `check` returns a value, which it may only start to do when
+  /// `subject` changes. It ends with `nil` at the deadline, or within `sweepInterval` of
+  /// `isAbandoned` becoming true.
+  package func begin<Value>(
+    _ reason: WaitReason, on subject: WaitSubject, until deadline: Instant,
+    isAbandoned: (() -> Bool)? = nil, check: @escaping () -> Value?,
+    completion: @escaping (Value?) -> Void
+  ) {
+    let wait = add(reason, deadline, nil, completion)
+    wait.check = { check().map { .some($0) } }
+    wait.subject = subject
+    subjects[subject, default: []].append(wait.id)
+    wait.isAbandoned = isAbandoned
+    if isAbandoned != nil { abandonableIDs.append(wait.id) }
+    // The subject may have changed since the caller looked at it.
+    wake(wait.id)
   }
 
   /// Ends a wait, unless it has already ended.
@@ -92,9 +148,20 @@ package final class PendingRequests {
     wait.completion(value)
   }
 
-  /// Ends the polled waits whose conditions hold. Call it whenever a condition may have changed.
+  /// Has `poll` check the waits on a subject. Calls no closure, so it is safe amid a state change.
+  package func wake(_ subject: WaitSubject) {
+    guard let ids = subjects[subject] else { return }
+    for id in ids { wake(id) }
+  }
+
+  /// Wakes the waits on every subject, for a change that may concern any of them. O(n log n).
+  package func wakeAll() {
+    for id in subjects.values.joined().sorted() { wake(id) }
+  }
+
+  /// Ends the polled and the woken waits whose conditions hold. Call it whenever a condition may
+  /// have changed.
   package func poll() {
-    guard !polledIDs.isEmpty else { return }
     var completions: [() -> Void] = []
     polledIDs.removeAll { id in
       guard let wait = waits[id] else { return true }
@@ -103,15 +170,28 @@ package final class PendingRequests {
       completions.append(readyCompletion)
       return true
     }
+    let wokenCount = min(wokenIDs.count, Self.wokenPerPollMax)
+    for index in 0..<wokenCount {
+      guard let wait = waits[wokenIDs[index]] else { continue }
+      wait.isWoken = false
+      guard let readyCompletion = wait.readyCompletion else { continue }
+      remove(wait.id, isMet: true)
+      completions.append(readyCompletion)
+    }
+    wokenIDs.removeFirst(wokenCount)
     for end in completions { end() }
   }
 
-  /// Ends the waits whose deadlines have passed, oldest first.
+  /// Ends the waits whose deadlines have passed, oldest first, and then the abandoned ones.
   package func advance(to now: Instant) {
-    guard let nextDeadline, nextDeadline <= now else { return }
-    let expired = waits.filter { $0.value.deadline <= now }.map(\.key).sorted()
-    self.nextDeadline = waits.values.lazy.map(\.deadline).filter { $0 > now }.min()
+    var expired: [UInt64] = []
+    while let wait = deadlines.first, wait.deadline <= now {
+      deadlines.remove(wait)
+      expired.append(wait.id)
+    }
+    expired.sort()
     for id in expired { remove(id, isMet: false)?.timeOut() }
+    if !abandonableIDs.isEmpty, nextSweep <= now { sweep(at: now) }
   }
 
   /// Ends the waits with the given reasons as if they had timed out, oldest first.
@@ -120,17 +200,42 @@ package final class PendingRequests {
     for id in expired { remove(id, isMet: false)?.timeOut() }
   }
 
-  private func add(_ wait: Wait) -> UInt64 {
+  private func wake(_ id: UInt64) {
+    guard let wait = waits[id], !wait.isWoken else { return }
+    wait.isWoken = true
+    wokenIDs.append(id)
+  }
+
+  /// Checks all clients at once, so that many of them cause no more loop iterations than one.
+  private func sweep(at now: Instant) {
+    nextSweep = now + Self.sweepInterval
+    abandonableIDs.removeAll { waits[$0] == nil }
+    for id in abandonableIDs {
+      guard let isAbandoned = waits[id]?.isAbandoned, isAbandoned() else { continue }
+      remove(id, isMet: true)?.timeOut()
+    }
+  }
+
+  private func add<Value>(
+    _ reason: WaitReason, _ deadline: Instant, _ timeoutValue: Value,
+    _ completion: @escaping (Value) -> Void
+  ) -> TypedWait<Value> {
     lastID += 1
+    let wait = TypedWait(lastID, reason, deadline, timeoutValue, completion)
     waits[lastID] = wait
-    counts[wait.reason.index].now += 1
-    nextDeadline = min(nextDeadline ?? wait.deadline, wait.deadline)
-    return lastID
+    deadlines.insert(wait)
+    counts[reason.index].now += 1
+    return wait
   }
 
   @discardableResult
   private func remove(_ id: UInt64, isMet: Bool) -> Wait? {
     guard let wait = waits.removeValue(forKey: id) else { return nil }
+    deadlines.remove(wait)
+    if let subject = wait.subject {
+      subjects[subject]?.removeAll { $0 == id }
+      if subjects[subject] == [] { subjects[subject] = nil }
+    }
     let index = wait.reason.index
     counts[index].now -= 1
     if isMet { counts[index].met += 1 } else { counts[index].late += 1 }
@@ -174,42 +279,4 @@ extension WaitReason {
     case .response: 12
     }
   }
-}
-
-/// A type-erased wait.
-private class Wait {
-  let reason: WaitReason
-  let deadline: Instant
-
-  init(_ reason: WaitReason, _ deadline: Instant) {
-    self.reason = reason
-    self.deadline = deadline
-  }
-
-  /// A closure that completes the wait; `nil` while its condition does not hold.
-  var readyCompletion: (() -> Void)? { nil }
-
-  func timeOut() {}
-}
-
-private final class TypedWait<Value>: Wait {
-  let completion: (Value) -> Void
-  let timeoutValue: Value
-  var check: (() -> Value?)?
-
-  init(
-    _ reason: WaitReason, _ deadline: Instant, _ timeoutValue: Value,
-    _ completion: @escaping (Value) -> Void
-  ) {
-    self.completion = completion
-    self.timeoutValue = timeoutValue
-    super.init(reason, deadline)
-  }
-
-  override var readyCompletion: (() -> Void)? {
-    guard let value = check?() else { return nil }
-    return { [completion] in completion(value) }
-  }
-
-  override func timeOut() { completion(timeoutValue) }
 }

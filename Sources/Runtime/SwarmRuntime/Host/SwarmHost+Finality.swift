@@ -1,4 +1,3 @@
-internal import SwarmBackend
 internal import BFTCore
 internal import Configuration
 package import CoreKit
@@ -6,11 +5,13 @@ internal import ExecutionCore
 internal import LaneStorage
 internal import LedgerStorage
 internal import NodeCore
+internal import PanelCore
 internal import Platform
 internal import Primitives
 internal import Reactor
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import Telemetry
 internal import VoteStorage
 internal import Wire
@@ -173,10 +174,12 @@ extension SwarmHost {
     switch report {
     case .executed(let executed, let events):
       if let last = executed.last { finality.executed = (last.height, last.root) }
+      waits.wake(.executedHeight)
       step(.finality(.executed(executed)))
       if let last = executed.last { feedObserver?.becameFinal(events, through: last.height) }
     case .summary(var summary):
       summary.attach(stores?.settlements)
+      if summary.panels.version != finality.summary.panels.version { waits.wake(.panels) }
       finality.summary = summary
       step(.phases(summary.questions))
     case .unconfirmed(let end):
