@@ -8,7 +8,7 @@ final class TreeEditLog: TrieEditLog {
   /// The number of edits per write. This many written edits also stay in memory, because a failed
   /// append to an encrypted file can corrupt the preceding block.
   private static let chunkCount = 4_096
-  /// The edits that stay in memory under load, in 18 MB. Reading one back costs a system call.
+  /// The edits that stay in memory, in 18 MB. Reading one back costs a system call.
   private static let cachedMax = 262_144
 
   private struct State {
@@ -40,8 +40,6 @@ final class TreeEditLog: TrieEditLog {
   static func path(in directory: String) -> String { "\(directory)/rows.edits.new" }
 
   var count: Int { state.withLock { $0.count } }
-
-  func evictCache() { state.withLock { ($0.cache, $0.cachedCount) = ([], 0) } }
 
   func append(_ edits: [TrieEdit]) -> UInt32? {
     state.withLock { state in

@@ -56,12 +56,6 @@ package final class TreeFile: TrieIndex {
 
   private static func sectionsPath(in directory: String) -> String { "\(directory)/rows.sections" }
 
-  /// Frees what a trie and its file have cached for further edits.
-  package static func evictCaches(of tree: SparseMerkleTrie) {
-    tree.evictCaches()
-    (tree.file as? TreeFile)?.edits.evictCache()
-  }
-
   /// Reads a range of the index's slots.
   package func slots(at indexes: Range<Int>) throws(TrieFileError) -> [UInt8] {
     try index?.slots(at: indexes) ?? []

@@ -26,8 +26,8 @@ struct ExecutionState {
   private static let rowOverheadBytes = 1_024
   /// The minimum amount of trimmed history that is freed at once.
   private static let freeBatchBytesMin = 256 << 10
-  /// The tree's caches are freed if it receives fewer than `edits` edits within `nanoseconds`.
-  private static let idleThreshold = (edits: 4_096, nanoseconds: UInt64(10_000_000_000))
+  /// The time for which the history may keep a replaced tree.
+  private static let oldTreeNanoseconds: UInt64 = 10_000_000_000
 
   private(set) var ledger: Ledger
   /// The heights before the ledger's, for proofs.
@@ -61,7 +61,6 @@ struct ExecutionState {
   private var tree: TreeCheckpointer
   /// The last height whose history has a replaced tree, and the time to release that.
   private var rebase: (height: UInt64, dueNanoseconds: UInt64)?
-  private var eviction: (edits: Int, dueNanoseconds: UInt64?) = (0, nil)
   /// The tree as of the last commit, which the scrubber checks rows against.
   let committedTree: CommittedTree
   /// The snapshot service; `nil` in offline tools.
@@ -211,10 +210,6 @@ struct ExecutionState {
     recordHistory(executed, changes)
     eventBuffer.add(executed)
     unflushed.add(executed, changes)
-    eviction.edits += changes.edits.count
-    if eviction.edits >= Self.idleThreshold.edits {
-      eviction = (0, SystemClock.nanoseconds + Self.idleThreshold.nanoseconds)
-    }
     certifiedHeight = header.executedHeight
     transaction.outcomes += executed.outcomes(of: bundles)
     if let next = executed.nextValidators {
@@ -338,15 +333,10 @@ struct ExecutionState {
   /// Runs the work that is due by the monotonic clock, and returns the next deadline.
   mutating func runTimers() throws -> UInt64? {
     if unflushed.dueNanoseconds ?? .max <= SystemClock.nanoseconds { try flush() }
-    if let due = eviction.dueNanoseconds, due <= SystemClock.nanoseconds {
-      eviction.dueNanoseconds = nil
-      BackgroundJob.tree.hold { TreeFile.evictCaches(of: ledger.trie) }
-    }
     if let due = rebase?.dueNanoseconds, due <= SystemClock.nanoseconds {
       BackgroundJob.tree.hold { releaseOldTree() }
     }
-    return [unflushed.dueNanoseconds, eviction.dueNanoseconds, rebase?.dueNanoseconds]
-      .compactMap(\.self).min()
+    return [unflushed.dueNanoseconds, rebase?.dueNanoseconds].compactMap(\.self).min()
   }
 
   /// Commits the buffered rows, if there are any.
@@ -399,7 +389,7 @@ struct ExecutionState {
   private mutating func replaceTree(_ tree: SparseMerkleTrie) {
     ledger.replaceTree(tree)
     committedTree.update(ledger)
-    rebase = (ledger.height, SystemClock.nanoseconds + Self.idleThreshold.nanoseconds)
+    rebase = (ledger.height, SystemClock.nanoseconds + Self.oldTreeNanoseconds)
   }
 
   /// Frees the replaced tree, if later blocks have not pushed it out of the history by now.
