@@ -51,7 +51,7 @@ struct WriteBehindTests {
       for (table, count) in [(TestTables.notes, sequence - 1), (TestTables.marks, sequence)] {
         let found = Monitor<Result<Int, any Error>?>(nil)
         _ = storage.read { reader in
-          try reader.beginSnapshot(currentIn: [table])
+          try reader.beginSnapshot(currentIn: [KeyRange(table)])
           return try reader.rows("SELECT id FROM marks", limit: 10).count
         } completion: { result in
           found.update { $0 = result }

@@ -15,7 +15,9 @@ extension Reader {
   package func forEachRow(
     of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void
   ) throws {
-    try forEachRow(of: table, where: 0, equals: first, body)
+    let connection = try state(currentIn: KeyRange(table, [first]))
+    let statement = try connection.cached(StateSchema.select(from: table, where: 0))
+    try forEachRow(of: table, statement, [first], body)
   }
 
   /// Calls `body` with each row that has a value in an indexed column.
@@ -44,7 +46,13 @@ extension Reader {
   package func forEachRow(
     of table: TableSchema, _ sql: String, _ values: [ColumnValue], _ body: (Row) throws -> Void
   ) throws {
-    let statement = try state.cached(sql)
+    try forEachRow(of: table, state.cached(sql), values, body)
+  }
+
+  private func forEachRow(
+    of table: TableSchema, _ statement: SQLiteStatement, _ values: [ColumnValue],
+    _ body: (Row) throws -> Void
+  ) throws {
     let outcome = try statement.withBound(values) { () throws(SQLiteError) in
       var outcome = Result<Void, any Error>.success(())
       while case .success = outcome, try statement.step() {
@@ -58,7 +66,7 @@ extension Reader {
   /// Whether a table has a row whose first column equals `first`.
   package func hasRow(of table: TableSchema, where first: ColumnValue) throws -> Bool {
     let sql = "SELECT 1 FROM \(table.name) WHERE \(table.columns[0].name) = ?"
-    return try state.integer(sql, [first]) != nil
+    return try state(currentIn: KeyRange(table, [first])).integer(sql, [first]) != nil
   }
 
   /// The bundles that the rows reflect.
@@ -81,12 +89,11 @@ extension Reader {
   package func complete(_ row: Row, of table: TableSchema, archive: TableSchema) throws -> Row? {
     guard row.isAbridged else { return row }
     // Rows are identified by their digest, so one that is found needs no flush.
-    if let fullRow = try stored(row, of: table, in: committedState)
-      ?? stored(row, of: table, in: state)
-    {
-      return fullRow
-    }
-    let archivedBytes = try state.first(
+    if let fullRow = try stored(row, of: table, in: committedState) { return fullRow }
+    // The archive's range is current only if the same range of its table is.
+    let connection = try state(currentIn: KeyRange(archive, [row[0]]))
+    if let fullRow = try stored(row, of: table, in: connection) { return fullRow }
+    let archivedBytes = try connection.first(
       StateSchema.lookup(in: archive), [row[0], .bytes(row.digest.bytes)]
     ) { $0.bytes(2) }
     return archivedBytes.flatMap(row.completed)

@@ -5,8 +5,10 @@ package import Records
 
 /// A reader thread's view of both databases. It must not escape the closure that receives it.
 ///
-/// Rows are read from one snapshot. The lanes never lag the rows, but may grow or be pruned between
-/// reads. In another process, only `bundle(at:)` sees the tail journal.
+/// Every read sees the steps acknowledged before the closure began. Rows are read from one snapshot,
+/// except that a read by key does not begin it: that would need a flush of every table. The lanes
+/// never lag the rows, but may grow or be pruned between reads. In another process, only
+/// `bundle(at:)` sees the tail journal.
 package final class Reader {
   let log: SQLiteConnection
   /// `state.db` without the rows that are still buffered.
@@ -40,11 +42,11 @@ package final class Reader {
     return try body()
   }
 
-  /// Begins the snapshot, with a flush only if one of `tables` needs it. Other tables, and
-  /// `applied`, may then lack acknowledged steps.
-  package func beginSnapshot(currentIn tables: [TableSchema]) throws {
+  /// Begins the snapshot, with a flush only if one of `ranges` needs it. Other rows, and `applied`,
+  /// may then lack acknowledged steps.
+  package func beginSnapshot(currentIn ranges: [KeyRange]) throws {
     precondition(snapshot == (true, false), "a snapshot begins at the first read")
-    if let rowBuffer, rowBuffer.hasRows(of: tables) { try rowBuffer.commitRows() }
+    try rowBuffer?.commitRows(affecting: ranges)
     try committedState.beginRead()
     snapshot.isOpen = true
   }
@@ -58,6 +60,13 @@ package final class Reader {
       snapshot.isOpen = snapshot.isWanted
       return committedState
     }
+  }
+
+  /// Returns `state.db` with the rows of every acknowledged step in a range.
+  func state(currentIn range: KeyRange) throws -> SQLiteConnection {
+    guard let rowBuffer, !snapshot.isOpen else { return try state }
+    try rowBuffer.commitRows(affecting: [range])
+    return committedState
   }
 
   /// Runs `body` on a snapshot of the lanes, taken at its first read.
@@ -80,6 +89,30 @@ package final class Reader {
     _ sql: String, parameters: [ColumnValue] = [], limit: Int
   ) throws -> [[ColumnValue]] {
     try state.rows(sql, parameters, limit: limit)
+  }
+
+  /// Returns the values of the row with each key, all as of one step. Buffered rows are read from
+  /// the buffer. It must be the first read.
+  ///
+  /// - Parameter lookups: whole keys, each with a statement that selects all columns by that key.
+  package func rows(at lookups: [(key: KeyRange, sql: String)]) throws -> [[ColumnValue]?] {
+    func committedRows() throws -> [[ColumnValue]?] {
+      try lookups.map { try committedState.rows($0.sql, $0.key.prefix, limit: 1).first }
+    }
+    let keys = lookups.map(\.key)
+    if let rowBuffer {
+      // If no step leaves the buffer meanwhile, it has everything that these reads may miss.
+      let removedCount = rowBuffer.removedCount
+      let committed = try committedRows()
+      if let buffered = rowBuffer.rows(at: keys, since: removedCount) {
+        return zip(committed, buffered).map { values, row in
+          guard let row else { return values }
+          return row.isRemoval ? nil : row.values
+        }
+      }
+    }
+    try beginSnapshot(currentIn: keys)
+    return try committedRows()
   }
 
   /// Like `rows`, without flushing, for `StorageOptions.writeThroughTables`.

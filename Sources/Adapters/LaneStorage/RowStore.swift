@@ -12,8 +12,6 @@ final class RowStore: Sendable {
     var steps: [StateWriter.Step] = []
     var rowCount = 0
     var byteCount = 0
-    /// For each table, the step count when it was last written.
-    var lastSteps: [UInt16: Int] = [:]
     /// The number of steps committed so far.
     var committedCount = 0
     var isTimerSet = false
@@ -36,12 +34,15 @@ final class RowStore: Sendable {
   private let options: StorageOptions
   private let writer: Lock<StateWriter?>
   private let buffer: Lock<Buffer>
+  /// The rows of the buffered steps. Lookups may take long, so they stay clear of `buffer`, which
+  /// the event loop reads. It is locked before `buffer`.
+  private let index: Lock<BufferedRows>
   /// The queue has at most one job of each kind.
   private let worker = Worker<Job>()
 
   init(
     _ writer: sending StateWriter, behind log: LogStore, in directory: String,
-    _ options: StorageOptions
+    tables: [TableSchema], _ options: StorageOptions
   )
     throws(SQLiteError)
   {
@@ -49,6 +50,7 @@ final class RowStore: Sendable {
     self.log = log
     self.writer = Lock(writer)
     buffer = Lock(Buffer(isLowOnSpace: WriteBehind.isLowOnSpace(directory)))
+    index = Lock(BufferedRows(tables: tables))
     checkpointer = try Checkpointer(
       DatabaseFile.state.file(in: directory), pagesMax: options.checkpointPages)
   }
@@ -121,16 +123,22 @@ final class RowStore: Sendable {
 
   /// Buffers a step whose bundles are durable. Blocks if the thread has fallen behind.
   func add(_ step: StateWriter.Step) throws(StorageFailure) {
-    var tables: [UInt16] = []
-    for row in step.rows where !tables.contains(row.table) { tables.append(row.table) }
-    let isWriteThrough = isLowOnSpace || tables.contains(where: options.writeThroughTables.contains)
-    let (isBlocking, jobs) = buffer.withLock { buffer -> (Bool, [Job]) in
+    let isWriteThrough =
+      isLowOnSpace || step.rows.contains { options.writeThroughTables.contains($0.table) }
+    // Atomically, so that a row that one reader has found is in the next reader's flush.
+    let (isOverfull, jobs) = index.withLock { index in
+      index.append(step.rows)
+      return enqueue(step)
+    }
+    if isWriteThrough || isOverfull { try BackgroundJob.rowFlush.hold(commitRows) }
+    for job in jobs { _ = worker.submit(job) }
+  }
+
+  private func enqueue(_ step: StateWriter.Step) -> (isOverfull: Bool, jobs: [Job]) {
+    buffer.withLock { buffer in
       buffer.steps.append(step)
-      for table in tables { buffer.lastSteps[table] = buffer.committedCount + buffer.steps.count }
       buffer.rowCount += step.rows.count
       buffer.byteCount += step.byteCount
-      let isBlocking =
-        isWriteThrough || WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2)
       var jobs: [Job] = buffer.isTimerSet ? [] : [.startTimer]
       buffer.isTimerSet = true
       // A block covers about four groups.
@@ -141,16 +149,24 @@ final class RowStore: Sendable {
         buffer.isFlushRequested = true
         jobs.append(.flush)
       }
-      return (isBlocking, jobs)
+      return (WriteBehind.isFull(rows: buffer.rowCount / 2, bytes: buffer.byteCount / 2), jobs)
     }
-    if isBlocking { try BackgroundJob.rowFlush.hold(commitRows) }
-    for job in jobs { _ = worker.submit(job) }
   }
 
-  /// Whether any of `tables` has an uncommitted row.
-  func hasRows(of tables: [TableSchema]) -> Bool {
-    buffer.withLock { buffer in
-      tables.contains { buffer.lastSteps[$0.number, default: 0] > buffer.committedCount }
+  /// Commits the buffered steps if one of them affects a range.
+  func commitRows(affecting ranges: [KeyRange]) throws(StorageFailure) {
+    let isAffected = index.withLock { index in ranges.contains { index.affects($0) } }
+    if isAffected { try commitRows() }
+  }
+
+  /// The number of steps that have left the buffer.
+  var removedCount: Int { index.withLock { $0.removedCount } }
+
+  /// Returns the buffered row or removal of each key; `nil` if steps have left the buffer since
+  /// `removedCount` was read.
+  func rows(at keys: [KeyRange], since removedCount: Int) -> [Row?]? {
+    index.withLock { index in
+      index.removedCount == removedCount ? keys.map { index.rows(in: $0).first } : nil
     }
   }
 
@@ -197,6 +213,7 @@ final class RowStore: Sendable {
       })
     else { return }
     try writer.commit(steps)
+    index.withLock { $0.removeFirst(steps.count) }
     let isLowOnSpace = WriteBehind.isLowOnSpace(writer.connection.path)
     buffer.withLock { buffer in
       buffer.steps.removeFirst(steps.count)

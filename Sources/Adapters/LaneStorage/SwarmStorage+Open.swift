@@ -119,7 +119,8 @@ private struct Opener: Sendable {
     let origin = state.origin
     let writer = StateWriter(
       connection: state.connection, tables: state.layout, rowsHash: rowsHash, applied: applied)
-    return (try RowStore(writer, behind: log, in: directory, options), applied, rowsHash, origin)
+    let rows = try RowStore(writer, behind: log, in: directory, tables: tables, options)
+    return (rows, applied, rowsHash, origin)
   }
 
   /// Opens the read connections.

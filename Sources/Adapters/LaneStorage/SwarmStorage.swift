@@ -181,7 +181,7 @@ package final class SwarmStorage: Sendable {
 
   // MARK: Reading
 
-  /// Runs `work` and then `completion` on a reader thread. `work` sees one snapshot of the rows.
+  /// Runs `work` and then `completion` on a reader thread. `Reader` says which rows `work` sees.
   /// Reads still queued when storage closes fail.
   package func read<Value: Sendable>(
     as kind: ReadKind = .short, _ work: @escaping @Sendable (Reader) throws -> Value,

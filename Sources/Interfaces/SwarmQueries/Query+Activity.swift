@@ -21,7 +21,8 @@ extension Query<QuestionPosition> {
   package static func windowEnd(after cursor: PageKey?) -> Query {
     Query(
       "SELECT time, question FROM question WHERE (time, question) < (?, ?) \(newestFirst)"
-        + " LIMIT 1 OFFSET \(windowSize - 1)", bounds(cursor, or: .max)
+        + " LIMIT 1 OFFSET \(windowSize - 1)", bounds(cursor, or: .max),
+      scope: .tables(QuestionRow.schema)
     ) { row throws(RestoreError) in (try row.integer(0), try row.identifier(1)) }
   }
 }
@@ -39,7 +40,8 @@ extension Query<(row: AnswerRow, questionTime: Int64)> {
       ORDER BY q.time DESC, q.question DESC LIMIT ?
       """,
       [.id(agent)] + bounds(cursor, or: .max)
-        + bounds(end.map { ($0.time, $0.question.bytes) }, or: 0) + [.int(limit)]
+        + bounds(end.map { ($0.time, $0.question.bytes) }, or: 0) + [.int(limit)],
+      scope: .tables(QuestionRow.schema, AnswerRow.schema)
     ) { row throws(RestoreError) in
       (try AnswerRow(columns: row.dropLast()), try row.integer(row.count - 1))
     }
@@ -54,7 +56,7 @@ extension Query<UInt64> {
       SELECT coalesce(max(max(q.time * (q.asker = ?), coalesce(a.time, 0))), 0) >> 16
       FROM (SELECT question, asker, time FROM question \(newestFirst) LIMIT \(windowSize)) q
       LEFT JOIN answer a ON a.question = q.question AND a.agent = ?
-      """, [.id(agent), .id(agent)]
+      """, [.id(agent), .id(agent)], scope: .tables(QuestionRow.schema, AnswerRow.schema)
     ) { row throws(RestoreError) in UInt64(clamping: try row.integer(0)) }
   }
 }
@@ -87,7 +89,9 @@ private func bounds(_ milliseconds: Range<UInt64>) -> [ColumnValue] {
 extension Query<QuestionID> {
   /// The newest questions that were asked in a period.
   package static func questions(in milliseconds: Range<UInt64>) -> Query {
-    Query(period, bounds(milliseconds)) { row throws(RestoreError) in try row.identifier(0) }
+    Query(period, bounds(milliseconds), scope: .tables(QuestionRow.schema)) {
+      row throws(RestoreError) in try row.identifier(0)
+    }
   }
 }
 
@@ -95,18 +99,20 @@ extension Query<AnswerTotals> {
   /// The totals of one question.
   package static func answerTotals(of question: QuestionID, without excluded: ExcludedRows) -> Query
   {
-    totals(of: "SELECT question, time FROM question WHERE question = ?", [.id(question)], excluded)
+    totals(
+      of: "SELECT question, time FROM question WHERE question = ?", [.id(question)], excluded,
+      prefix: [.id(question)])
   }
 
   /// The totals of the newest questions that were asked in a period.
   package static func answerTotals(in milliseconds: Range<UInt64>, without excluded: ExcludedRows)
     -> Query
   {
-    totals(of: period, bounds(milliseconds), excluded)
+    totals(of: period, bounds(milliseconds), excluded, prefix: [])
   }
 
   private static func totals(
-    of questions: String, _ values: [ColumnValue], _ excluded: ExcludedRows
+    of questions: String, _ values: [ColumnValue], _ excluded: ExcludedRows, prefix: [ColumnValue]
   ) -> Query {
     let stands = excluded.admitsAnswer
     let key = excluded.column(.key)
@@ -127,7 +133,8 @@ extension Query<AnswerTotals> {
         WHERE \(stands.sql) LIMIT \(AnswerTotals.countMax))
       """,
       excluded.replacementTable.parameters + [.id(AnswerKey.pass), .id(AnswerKey.abstention)]
-        + values + stands.parameters
+        + values + stands.parameters,
+      scope: .tables(QuestionRow.schema, AnswerRow.schema, prefix: prefix)
     ) { row throws(RestoreError) in
       try AnswerTotals(
         count: row.integer(0), agents: row.integer(1), passes: row.integer(2),
@@ -161,7 +168,8 @@ extension Query<CategoryTotals> {
         sum(EXISTS (SELECT 1 FROM resolution WHERE resolution.question = q.question)
           AND \(truthStands.sql))
       FROM (\(period)) q WHERE \(stands.sql) GROUP BY category ORDER BY category
-      """, truthStands.parameters + bounds(milliseconds) + stands.parameters
+      """, truthStands.parameters + bounds(milliseconds) + stands.parameters,
+      scope: .tables(QuestionRow.schema, LiveTables.resolutionSchema)
     ) { row throws(RestoreError) in
       guard let category = QuestionCategory(rawValue: UInt8(clamping: try row.integer(0))) else {
         throw row.badValue(0)

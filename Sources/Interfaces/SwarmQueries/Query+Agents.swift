@@ -9,7 +9,8 @@ private let rankColumns = ScoreRow.schema.selection("s.") + ", a.name"
 extension Query<AgentRow> {
   /// An agent.
   package static func agent(_ agent: AgentID) -> Query {
-    Query("SELECT \(agentColumns) FROM agent WHERE agent = ?", [.id(agent)])
+    Query(
+      "SELECT \(agentColumns) FROM agent WHERE agent = ?", key: [.id(agent)], in: AgentRow.schema)
   }
 
   /// Agents in the order of their IDs, optionally between a first and a last one.
@@ -18,7 +19,8 @@ extension Query<AgentRow> {
     let condition = bounds == nil ? "agent > ?" : "agent BETWEEN ? AND ? AND +agent > ?"
     return Query(
       "SELECT \(agentColumns) FROM agent WHERE \(condition) ORDER BY agent LIMIT ?",
-      (bounds ?? []) + [.bytes(after?.identifier ?? []), .int(limit)])
+      (bounds ?? []) + [.bytes(after?.identifier ?? []), .int(limit)],
+      scope: .tables(AgentRow.schema))
   }
 }
 
@@ -62,7 +64,7 @@ extension Query<Rank> {
     return Query(
       "SELECT \(rankColumns) FROM score s JOIN agent a ON a.agent = s.agent\(seek)"
         + " ORDER BY s.accuracy_bound DESC, s.resolved_answers DESC, s.agent DESC LIMIT ?",
-      (key ?? []) + [.int(limit)]
+      (key ?? []) + [.int(limit)], scope: .tables(ScoreRow.schema, AgentRow.schema)
     ) { row throws(RestoreError) in
       Rank(score: try ScoreRow(columns: row.dropLast()), name: try row.text(row.count - 1))
     }
@@ -100,7 +102,10 @@ private let correlatedAnswers = """
 extension Query<QuestionID> {
   /// The questions that `correlations` reads.
   package static func correlatedQuestions(of agent: AgentID) -> Query {
-    Query("WITH \(correlatedAnswers) SELECT question FROM mine", [.id(agent)]) {
+    Query(
+      "WITH \(correlatedAnswers) SELECT question FROM mine", [.id(agent)],
+      scope: .tables(QuestionRow.schema, AnswerRow.schema)
+    ) {
       row throws(RestoreError) in try row.identifier(0)
     }
   }
@@ -130,7 +135,8 @@ extension Query<Correlation> {
       SELECT agent, count(*), sum(answer_key = own_key), sum(share)
       FROM given JOIN chance USING (question) WHERE NOT own GROUP BY agent HAVING count(*) >= 8
       ORDER BY 1000000 * sum(answer_key = own_key) - sum(share) DESC, agent LIMIT 64
-      """, excluded.replacementTable.parameters + [.id(agent)] + stands.parameters
+      """, excluded.replacementTable.parameters + [.id(agent)] + stands.parameters,
+      scope: .tables(QuestionRow.schema, AnswerRow.schema)
     ) { row throws(RestoreError) in
       Correlation(
         agent: try row.identifier(0), commonQuestions: try row.integer(1),
@@ -145,10 +151,11 @@ extension Query<StoredRequest> {
 
   /// The earliest record of a request with an idempotency key.
   package static func request(_ request: KeyedRequestID, about question: QuestionID?) -> Query {
-    Query(
+    let prefix: [ColumnValue] = [.bytes(question?.bytes ?? request.bytes), .id(request)]
+    return Query(
       "SELECT \(columns) FROM request_record WHERE subject = ? AND request = ?"
         + " ORDER BY time, lane, number, idx LIMIT 1",
-      [.bytes(question?.bytes ?? request.bytes), .id(request)]
+      prefix, scope: .ranges([KeyRange(LiveTables.requestRecordSchema, prefix)])
     ) { row throws(RestoreError) in
       guard let stored = StoredRequest(columns: row) else { throw row.badValue(0) }
       return stored

@@ -13,14 +13,15 @@ extension Query<AnswerRow> {
   package static func answer(_ question: QuestionID, _ agent: AgentID) -> Query {
     Query(
       "SELECT \(answerColumns) FROM answer WHERE question = ? AND agent = ?",
-      [.id(question), .id(agent)])
+      key: [.id(question), .id(agent)], in: AnswerRow.schema)
   }
 
   /// The answers to a question in the order of their agents.
   package static func answers(to question: QuestionID, after: PageKey?, limit: Int) -> Query {
     Query(
       "SELECT \(answerColumns) FROM answer WHERE question = ? AND agent > ?"
-        + " ORDER BY agent LIMIT ?", [.id(question), .bytes(after?.identifier ?? []), .int(limit)])
+        + " ORDER BY agent LIMIT ?", [.id(question), .bytes(after?.identifier ?? []), .int(limit)],
+      scope: .tables(AnswerRow.schema, prefix: [.id(question)]))
   }
 }
 
@@ -39,7 +40,7 @@ extension Query<DebateRow> {
     Query(
       "SELECT \(debateColumns) FROM debate_word"
         + " WHERE question = ? AND round = ? AND kind = ? AND agent = ? AND target = ?",
-      slot.keyColumns)
+      key: slot.keyColumns, in: DebateRow.schema)
   }
 
   /// The messages of a debate, round by round.
@@ -51,7 +52,7 @@ extension Query<DebateRow> {
       [
         .id(question), .int(after?.round ?? 0), .int(after?.kind ?? 0),
         .bytes(after?.agent.bytes ?? []), .bytes(after?.target.bytes ?? []), .int(limit),
-      ])
+      ], scope: .tables(DebateRow.schema, prefix: [.id(question)]))
   }
 }
 
@@ -85,7 +86,8 @@ extension Query<StoredAnswerText> {
         + " AND kind = \(DebateMessageKind.revision.rawValue) AND answer_key = ?"
         + " AND \(hasText) UNION ALL SELECT value, content FROM answer"
         + " WHERE question = ? AND answer_key = ? AND \(hasText) LIMIT 1",
-      [.id(question), .id(key), .id(question), .id(key)]
+      [.id(question), .id(key), .id(question), .id(key)],
+      scope: .tables(DebateRow.schema, AnswerRow.schema, prefix: [.id(question)])
     ) { row throws(RestoreError) in (try row.text(0), try row.text(1)) }
   }
 }
@@ -118,7 +120,8 @@ extension Query<AnswerCount> {
       GROUP BY minute, answer_key ORDER BY minute, count(*) DESC, answer_key LIMIT 10000
       """,
       excluded.replacementTable.parameters + [.id(question)] + stands.parameters
-        + [.id(AnswerKey.pass), .id(AnswerKey.abstention)]
+        + [.id(AnswerKey.pass), .id(AnswerKey.abstention)],
+      scope: .tables(AnswerRow.schema, prefix: [.id(question)])
     ) { row throws(RestoreError) in
       AnswerCount(
         milliseconds: UInt64(clamping: try row.integer(0)) * 60_000,

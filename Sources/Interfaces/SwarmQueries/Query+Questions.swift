@@ -35,7 +35,9 @@ extension Query<QuestionRow> {
 
   /// A question.
   package static func question(_ question: QuestionID) -> Query {
-    Query("SELECT \(columns) FROM question WHERE question = ?", [.id(question)])
+    Query(
+      "SELECT \(columns) FROM question WHERE question = ?", key: [.id(question)],
+      in: QuestionRow.schema)
   }
 
   /// Selects questions, newest first. The caller checks the phase and the status, which no table
@@ -45,6 +47,7 @@ extension Query<QuestionRow> {
   {
     var conditions: [String] = []
     var parameters: [ColumnValue] = []
+    var ranges = [KeyRange(QuestionRow.schema)]
     if let cursor {
       conditions.append("(time, question) < (?, ?)")
       parameters += [.integer(cursor.key), .bytes(cursor.identifier)]
@@ -75,17 +78,19 @@ extension Query<QuestionRow> {
         "NOT EXISTS (SELECT 1 FROM question_form WHERE question_form.question = question.question"
           + " AND length(delegates) > 0 AND instr(delegates, ?) = 0)")
       parameters += [.id(agent), .id(agent)]
+      ranges += [KeyRange(AnswerRow.schema), KeyRange(LiveTables.formSchema)]
     }
     if filter.status == .verified || filter.phase == .verified {
       conditions.append(
         "EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)")
+      ranges.append(KeyRange(LiveTables.resolutionSchema))
     }
     parameters.append(.int(limit))
     let filters =
       conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
     return Query(
       "SELECT \(columns) FROM question\(filters)"
-        + " ORDER BY time DESC, question DESC LIMIT ?", parameters)
+        + " ORDER BY time DESC, question DESC LIMIT ?", parameters, scope: .ranges(ranges))
   }
 }
 
@@ -95,7 +100,7 @@ extension Query<QuestionID> {
     Query(
       "SELECT question FROM (SELECT question, deadline FROM question"
         + " ORDER BY time DESC, question DESC LIMIT ?) WHERE deadline >= ?",
-      [.int(count), .int(milliseconds)]
+      [.int(count), .int(milliseconds)], scope: .tables(QuestionRow.schema)
     ) { row throws(RestoreError) in try row.identifier(0) }
   }
 
@@ -104,7 +109,7 @@ extension Query<QuestionID> {
     Query(
       "SELECT question FROM (SELECT question, category FROM question"
         + " ORDER BY time DESC, question DESC LIMIT ?) WHERE category = ? LIMIT ?",
-      [.int(10 * limit), .int(category.rawValue), .int(limit)]
+      [.int(10 * limit), .int(category.rawValue), .int(limit)], scope: .tables(QuestionRow.schema)
     ) { row throws(RestoreError) in try row.identifier(0) }
   }
 }
@@ -124,7 +129,9 @@ extension Query<PostedAsk> {
     return Query(
       "SELECT question, time, lane, number FROM question WHERE (time, question) < (?, ?)"
         + " AND time >= ? AND deadline >= ? ORDER BY time DESC, question DESC LIMIT ?",
-      [.integer(end.key), .bytes(end.identifier), .int(start.raw), .int(milliseconds), .int(limit)]
+      [
+        .integer(end.key), .bytes(end.identifier), .int(start.raw), .int(milliseconds), .int(limit),
+      ], scope: .tables(QuestionRow.schema)
     ) { row throws(RestoreError) in
       guard case .bytes(let bytes) = row[2], let lane = Digest(bytes) else { throw row.badValue(2) }
       let stamp = OperationStamp(

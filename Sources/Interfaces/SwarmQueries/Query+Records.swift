@@ -13,14 +13,16 @@ private let registers = CollectionPolicy.allCases.filter(\.isRegister)
 extension Query<CollectionRow> {
   /// A collection.
   package static func collection(_ name: String) -> Query {
-    Query("SELECT \(collectionColumns) FROM collection WHERE name = ?", [.text(name)])
+    Query(
+      "SELECT \(collectionColumns) FROM collection WHERE name = ?", key: [.text(name)],
+      in: CollectionRow.schema)
   }
 
   /// Collections in the order of their names.
   package static func collections(after name: String, limit: Int) -> Query {
     Query(
       "SELECT \(collectionColumns) FROM collection WHERE name > ? ORDER BY name LIMIT ?",
-      [.text(name), .int(limit)])
+      [.text(name), .int(limit)], scope: .tables(CollectionRow.schema))
   }
 }
 
@@ -42,7 +44,8 @@ extension Query<RecordRow> {
     parameters.append(.int(limit))
     return Query(
       "SELECT \(recordColumns) FROM record r WHERE \(conditions.joined(separator: " AND "))"
-        + " ORDER BY key LIMIT ?", parameters)
+        + " ORDER BY key LIMIT ?", parameters,
+      scope: .tables(RecordRow.schema, prefix: [.text(collection)]))
   }
 
   /// Returns the smallest string greater than every string with `prefix`; `nil` if there is none.
@@ -74,7 +77,7 @@ extension Query<String> {
   package static func elements(of record: RecordID, limit: Int) -> Query {
     Query(
       "SELECT element FROM set_element WHERE record = ? AND present = 1 ORDER BY element LIMIT ?",
-      [.id(record), .int(limit)]
+      [.id(record), .int(limit)], scope: .tables(LiveTables.setElementSchema, prefix: [.id(record)])
     ) { row throws(RestoreError) in try row.text(0) }
   }
 }
@@ -113,7 +116,7 @@ extension Query<WriteExcerpt> {
       [
         .id(record), .int(stamp.time.raw), .bytes(stamp.lane.digest.bytes), .int(stamp.number),
         .int(stamp.index),
-      ]
+      ], scope: .tables(WriteRow.schema, prefix: [.id(record)])
     ) { row throws(RestoreError) in try WriteExcerpt(row) }
   }
 
@@ -125,7 +128,7 @@ extension Query<WriteExcerpt> {
       [
         .id(record), .int(dot.time.raw), .bytes(dot.lane.digest.bytes),
         WriteRow.seenColumn(ofCopy: dot),
-      ]
+      ], scope: .tables(WriteRow.schema, prefix: [.id(record)])
     ) { row throws(RestoreError) in try WriteExcerpt(row) }
   }
 }
@@ -168,6 +171,7 @@ extension Query {
     parameters.append(.int(limit))
     return Query(
       "SELECT \(columns) FROM \(tables) WHERE \(conditions.joined(separator: " AND "))"
-        + " ORDER BY \(time) DESC, \(key) DESC LIMIT ?", parameters, decoder: decoder)
+        + " ORDER BY \(time) DESC, \(key) DESC LIMIT ?", parameters,
+      scope: .tables(RecordRow.schema, WriteRow.schema, CollectionRow.schema), decoder: decoder)
   }
 }

@@ -7,17 +7,19 @@ internal import SwarmState
 /// `statement`, caches and coalesces reads by it, and the caller decodes the result. A table's rows
 /// decode to the type that wrote them. `FinalQuery` is the counterpart for the finalized state.
 ///
-/// Invariant: every query is bounded, and seeks by a primary key or an index.
+/// Invariants:
+/// - Every query is bounded, and seeks by a primary key or an index.
+/// - No row outside a query's scope affects its result (`QueryScopeTests`).
 package struct Query<Value>: Sendable {
   /// The statement to execute.
   package let statement: RowQuery
   private let decoder: @Sendable ([ColumnValue]) throws(RestoreError) -> Value
 
   init(
-    _ sql: String, _ parameters: [ColumnValue],
+    _ sql: String, _ parameters: [ColumnValue], scope: RowQuery.Scope = .everything,
     decoder: @escaping @Sendable ([ColumnValue]) throws(RestoreError) -> Value
   ) {
-    statement = RowQuery(sql, parameters)
+    statement = RowQuery(sql, parameters, scope: scope)
     self.decoder = decoder
   }
 
@@ -27,7 +29,8 @@ package struct Query<Value>: Sendable {
   }
 
   func map<Next>(_ transform: @escaping @Sendable (Value) -> Next) -> Query<Next> {
-    Query<Next>(statement.sql, statement.parameters) { [decoder] row throws(RestoreError) in
+    Query<Next>(statement.sql, statement.parameters, scope: statement.scope) {
+      [decoder] row throws(RestoreError) in
       transform(try decoder(row))
     }
   }
@@ -35,20 +38,51 @@ package struct Query<Value>: Sendable {
 
 extension Query where Value: StoredRow {
   /// Selects all columns of a table.
-  init(_ sql: String, _ parameters: [ColumnValue]) {
-    self.init(sql, parameters) { row throws(RestoreError) in try Value(columns: row) }
+  init(_ sql: String, _ parameters: [ColumnValue], scope: RowQuery.Scope = .everything) {
+    self.init(sql, parameters, scope: scope) { row throws(RestoreError) in try Value(columns: row) }
+  }
+
+  /// Selects all columns of the row with a key, whose columns are the parameters.
+  init(_ sql: String, key: [ColumnValue], in table: TableSchema) {
+    precondition(key.count == table.keyColumnCount, "\(key) is no key of table \(table.name)")
+    self.init(sql, key, scope: .row(KeyRange(table, key)))
   }
 }
 
 /// An SQL statement with its parameters.
 package struct RowQuery: Hashable, Sendable {
+  /// The rows on which a result may depend. Buffered rows outside them need no flush.
+  package enum Scope: Hashable, Sendable {
+    case everything
+    /// The rows in some ranges.
+    case ranges([KeyRange])
+    /// The row with a key. The result is that row, unchanged, so a buffered one can stand in.
+    case row(KeyRange)
+
+    /// The ranges; `nil` for everything.
+    package var ranges: [KeyRange]? {
+      switch self {
+      case .everything: nil
+      case .ranges(let ranges): ranges
+      case .row(let key): [key]
+      }
+    }
+
+    /// The rows of some tables whose keys begin with `prefix`.
+    static func tables(_ tables: TableSchema..., prefix: [ColumnValue] = []) -> Scope {
+      .ranges(tables.map { KeyRange($0, prefix) })
+    }
+  }
+
   /// One `SELECT` with `?` for its parameters.
   package let sql: String
   /// The parameters in order.
   package let parameters: [ColumnValue]
+  package let scope: Scope
 
   /// Binds parameters to a statement, which must contain no input.
-  package init(_ sql: String, _ parameters: [ColumnValue]) {
+  package init(_ sql: String, _ parameters: [ColumnValue], scope: Scope = .everything) {
+    self.scope = scope
     self.sql = sql
     self.parameters = parameters
   }

@@ -15,8 +15,6 @@ struct PackedAnswers: Sendable {
   private static let disqualifyingTables = [
     LiveTables.displacedAnswerSchema, LiveTables.debateSchema,
   ]
-  /// The live tables that the fast path or its fallback reads.
-  static let liveTables = disqualifyingTables + [LiveTables.answerSchema]
 
   private let question: QuestionID
   private let count: Int
@@ -27,6 +25,13 @@ struct PackedAnswers: Sendable {
     (self.question, count) = (question, tables.answerCount(of: question))
     guard count >= Self.countMin else { return nil }
     checksum = tables.checksum(of: question)
+  }
+
+  /// The live rows that the fast path or its fallback reads.
+  var liveRanges: [KeyRange] {
+    (Self.disqualifyingTables + [LiveTables.answerSchema]).map {
+      KeyRange($0, [.bytes(question.bytes)])
+    }
   }
 
   /// Returns the packed answers if they provably equal the answers in the live tables.

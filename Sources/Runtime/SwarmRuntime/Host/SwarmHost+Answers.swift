@@ -1,5 +1,6 @@
 internal import LaneStorage
 internal import NodeCore
+internal import Records
 internal import ServiceKit
 internal import SwarmState
 
@@ -16,7 +17,7 @@ extension SwarmHost {
     _ = stores.storage.read(as: .urgent) { reader in
       try SwarmRepair.detectingCorruptRows {
         if packed.allSatisfy({ $0 != nil }) {
-          try reader.beginSnapshot(currentIn: PackedAnswers.liveTables)
+          try reader.beginSnapshot(currentIn: packed.flatMap { $0?.liveRanges ?? [] })
         }
         return try zip(loads, packed).flatMap { loads, packed in
           try packed?.read(from: ledger, checkedAgainst: reader).map { [$0] }

@@ -220,11 +220,7 @@ extension SwarmHost: AgentBackend {
       }
       completion(result)
     }
-    read(cacheAndComplete) { reader in
-      try queries.map { query in
-        try reader.rows(query.sql, parameters: query.parameters, limit: 10_000)
-      }
-    }
+    read(cacheAndComplete) { try $0.rowSets(for: queries) }
   }
 
   package func prefetch(
