@@ -44,7 +44,9 @@ struct ExecutionState {
   private let authority: SigningAuthority?
   let preparedBundles = PreparedBundles()
   private(set) var unflushed = UnflushedRows()
-  /// Whether rows are committed with their blocks, because readers want them anyway.
+  /// The part of `unflushed` whose blocks are durable, for other threads.
+  let finalRows = FinalRowReader()
+  /// Whether rows are committed with their blocks, because a feed's readers want them anyway.
   var writesThrough = false
   /// The settled questions that stay in memory.
   var cachedQuestions = NodeLimits().cachedQuestions
@@ -321,6 +323,7 @@ struct ExecutionState {
       || (snapshots?.isCandidate(ledger.height, candidates) ?? true)
     if isDue { return try flush(with: &transaction) }
     try database.commit(transaction, durable: true)
+    finalRows.publish(exchange(&unflushed.unpublished, with: []), through: unflushed.executed.last)
     try didCommit(transaction)
   }
 
@@ -365,6 +368,7 @@ struct ExecutionState {
     transaction.metadata.append(
       LedgerReads.expectedRowCount(ledger.restoreRowCount, at: ledger.height))
     try database.commit(transaction, durable: true)
+    finalRows.removeAll()
     try didCommit(transaction)
     let newTree = try tree.committed(
       transaction, ledger.trie, rows: ledger.rowCount, height: ledger.height)

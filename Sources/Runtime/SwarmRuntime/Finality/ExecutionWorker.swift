@@ -50,7 +50,7 @@ final class ExecutionWorker: Sendable {
   /// The limit on queued reads; further ones are rejected, and their callers retry.
   static let readsMax = 256
 
-  /// The time after a read of buffered rows for which rows are committed with their blocks.
+  /// The time after a read of a feed for which rows are committed with their blocks.
   private static let writeThroughNanoseconds: UInt64 = 100_000_000
 
   /// The readers' view of the write-behind buffer.
@@ -62,6 +62,7 @@ final class ExecutionWorker: Sendable {
   }
 
   let preparedBundles: PreparedBundles
+  let finalRows: FinalRowReader
   private let flushState = Lock(FlushState())
   private let queue = Worker<Job>(weightMax: readsMax) { $0.isRead ? 1 : 0 }
   private let state: Lock<ExecutionState>
@@ -73,6 +74,7 @@ final class ExecutionWorker: Sendable {
     _ state: sending ExecutionState, onCorruption: @escaping @Sendable (StorageCorruption) -> Void
   ) {
     preparedBundles = state.preparedBundles
+    finalRows = state.finalRows
     self.state = Lock(state)
     self.onCorruption = onCorruption
   }
@@ -83,8 +85,8 @@ final class ExecutionWorker: Sendable {
   /// The number of row commits so far.
   var flushCount: UInt64 { flushState.withLock { $0.count } }
 
-  /// Calls `body`, on any thread, once the database has the rows of every reported block. The
-  /// caller bounds these waits.
+  /// Calls `body`, on any thread, once the database has the rows of every reported block. It is for
+  /// feeds, which read by height; `finalRows` needs no flush. The caller bounds these waits.
   func whenFlushed(_ body: @escaping @Sendable () -> Void) {
     let waiterCount = flushState.withLock { flushState in
       flushState.writeThroughUntil =

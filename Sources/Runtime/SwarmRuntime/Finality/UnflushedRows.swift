@@ -15,6 +15,8 @@ struct UnflushedRows {
   private(set) var heights: [Digest: UInt64] = [:]
   private(set) var executed: [ExecutedState] = []
   var events: [BlockEvents] = []
+  /// The rows of each block that is not durable yet, and so is hidden from readers.
+  var unpublished: [[Row]] = []
   /// The number of rows loaded to apply ground truths; they stay in memory until the flush.
   var loadedCount = 0
   private var startNanoseconds: UInt64?
@@ -48,6 +50,7 @@ struct UnflushedRows {
       ExecutedState(
         height: block.height, root: block.root, rowsRoot: block.rowsRoot, lanesRoot: block.lanesRoot
       ))
+    unpublished.append(changes.rows)
     for (row, edit) in zip(changes.rows, changes.edits) {
       byteCount += row.encoded.count
       heights[row.digest] = block.height

@@ -170,16 +170,20 @@ extension SwarmHost: LedgerBackend {
   package func finalRows(
     _ queries: [FinalRowQuery], completion: @escaping (Result<FinalRows, ReadFault>) -> Void
   ) {
-    readFlushed(completion) { ledger, texts in
-      let (executed, results) = try ledger.snapshot { (reads) throws(LedgerError) in
-        try (reads.executedTip(), reads.rows(for: queries))
-      }
-      let rows = try zip(queries, results).map { query, rows in
-        if case .row = query { try rows.map(texts.complete) } else { rows }
-      }
-      return FinalRows(
-        height: executed?.height ?? 0, executedRoot: executed?.root ?? .zero, rows: rows)
+    let wait = begin(
+      .reading, onTimeout: .failure(.busy(retryAfterSeconds: 1)), completion: completion)
+    let end: @Sendable (SwarmHost, Result<FinalRows, ReadFault>) -> Void = {
+      $0.waits.end(wait, with: $1)
     }
+    guard let stores else { return rejectAsBusy(end) }
+    read(
+      { [finalRows = stores.worker.finalRows, ledger = stores.reader] texts in
+        var result = try finalRows.rows(for: queries, over: ledger)
+        result.rows = try zip(queries, result.rows).map { query, rows in
+          if case .row = query { try rows.map(texts.complete) } else { rows }
+        }
+        return result
+      }, end: end)
   }
 
   package func changes(
