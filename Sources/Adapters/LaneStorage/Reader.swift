@@ -5,9 +5,9 @@ package import Records
 
 /// A reader thread's view of both databases. It must not escape the closure that receives it.
 ///
-/// Every read sees the steps acknowledged before the closure began. Rows are read from one snapshot,
-/// except that a read by key does not begin it: that would need a flush of every table. The lanes
-/// never lag the rows, but may grow or be pruned between reads. In another process, only
+/// Every read sees the steps acknowledged before the closure began. Rows are read from one
+/// snapshot, except that a read by key does not begin it: that would need a flush of every table.
+/// The lanes never lag the rows, but may grow or be pruned between reads. In another process, only
 /// `bundle(at:)` sees the tail journal.
 package final class Reader {
   let log: SQLiteConnection
