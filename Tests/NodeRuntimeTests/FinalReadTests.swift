@@ -47,6 +47,26 @@ struct FinalReadTests {
     )
   }
 
+  @Test func `a new question is read, live and final, without a commit for each`() throws {
+    let swarm = try TestSwarm(voters: 2)
+    let nodes = [try swarm.start(1), try swarm.start(2)]
+    defer { for node in nodes { node.crash() } }
+    let asker = try swarm.register("asker", level: "final")
+    let metrics = ["storage", "finality"].map { "swarmoracle_\($0)_row_commits_total" }
+    let before = try metrics.map { try swarm.metric($0) }
+    let count = 20
+    for number in 0..<count {
+      let question = try swarm.ask("What is number \(number)?", token: asker, level: "final")
+      for query in ["", "?consistency=final"] {
+        #expect(try swarm.get("/v1/questions/\(question)\(query)")["id"]?.string == question)
+      }
+    }
+    // The timer commits as well, every five seconds.
+    for (metric, start) in zip(metrics, before) {
+      #expect(try swarm.metric(metric) - start < count, "\(metric)")
+    }
+  }
+
   @Test func `every node proves a final write, also after a crash`() throws {
     let swarm = try TestSwarm(voters: 2)
     var nodes = [try swarm.start(1), try swarm.start(2)]

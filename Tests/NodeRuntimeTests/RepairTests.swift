@@ -217,14 +217,12 @@ struct RepairTests {
     let path = "\(swarm.members[0].directory)/data/finality/ledger/ledger.db"
     do {
       let ledger = try SQLiteFile(path: path).open(.writer)
-      // A final read flushes the rows.
-      _ = try swarm.get("/v1/questions/\(question)?consistency=final")
+      // A lone validator commits its rows with each block.
       try ledger.execute("CREATE TEMP TABLE old AS SELECT rowid AS place, value, digest FROM rows")
       let response = try swarm.send(
         "POST", "/v1/questions/\(question)/answers?consistency=final&timeout=30000",
         token: answerer, #"{"value":"nothing","stake":1}"#)
       #expect(response.status == 201)
-      _ = try swarm.get("/v1/questions/\(question)?consistency=final")
       // Every record is valid on its own, as after a write that never reached the disk.
       try ledger.execute(
         """
