@@ -29,6 +29,7 @@ package struct SwarmSetup: Sendable {
   ) {
     id = configuration.genesis.swarmID
     authority = SigningAuthority(configuration.genesis.swarm)
+    envelopes = authority.map(EnvelopeVerifier.init)
     self.configuration = configuration
     self.logger = logger
     self.reserve = reserve
@@ -43,6 +44,7 @@ package struct SwarmSetup: Sendable {
   package let id: SwarmID
   /// `nil` unless the swarm is signed.
   package let authority: SigningAuthority?
+  let envelopes: EnvelopeVerifier?
   package var chain: ChainID { ChainID(cluster: configuration.cluster, swarm: id) }
 
   /// The state of another cluster that the chain began with.

@@ -107,7 +107,7 @@ package enum SwarmStart {
       throw error
     }
     let finality = try FinalityStart.open(setup, ledger, lanes: storage, inbox: inbox)
-    let stores = SwarmStores(storage, finality, join, inbox, setup.authority)
+    let stores = SwarmStores(storage, finality, join, inbox, setup.envelopes)
     restored.finality = finality.recovery
     swarm.finality = finality.configuration
     // Otherwise operations of later protocol versions would be deferred, and briefly missing.
@@ -233,7 +233,7 @@ package enum SwarmStart {
     try recovery.forEachUnappliedBundle { bundle in
       try SwarmRepair.detectingCorruptRows {
         try tables.apply(
-          setup.authority?.authenticate(bundle) ?? bundle, into: &batch.rows,
+          setup.envelopes?.authenticate(bundle) ?? bundle, into: &batch.rows,
           reading: recovery.reader)
       }
       applied.advance(bundle.header.lane, to: bundle.header.number)

@@ -44,7 +44,9 @@ extension SwarmMachine {
       clock.observe(bundle.header.lastTime)
       batch.bundles.append(bundle)
       if let authentication = bundle.authentication {
-        envelopesVerified += UInt64(authentication.verifiedCount)
+        if verified.value.authentication == nil {
+          envelopesVerified += UInt64(authentication.verifiedCount)
+        }
         forgeries += UInt64(authentication.rejectedCount)
       }
     }

@@ -281,9 +281,10 @@ extension SwarmMachine {
         bodyByteCount: SignedBundle.bodyByteCount(of: operations))
       return SignedHeader(signing: header, with: configuration.key)
     }
-    return Verified(
-      trusting: configuration.authority?.authenticate(bundle, trustingFrom: trusted) ?? bundle,
-      signedWith: configuration.key)
+    let authenticated =
+      configuration.authority?.authenticate(bundle, trustingFrom: trusted) ?? bundle
+    envelopesVerified += UInt64(authenticated.authentication?.verifiedCount ?? 0)
+    return Verified(trusting: authenticated, signedWith: configuration.key)
   }
 
   mutating func markDurable(

@@ -135,9 +135,9 @@ package struct SwarmMachine: ProtocolCore {
 
   /// Local operations written since startup.
   package internal(set) var operationsWritten: UInt64 = 0
-  /// The envelopes that were verified in delivered bundles since startup.
+  /// The envelopes that this core, and not its host, has verified since startup.
   package internal(set) var envelopesVerified: UInt64 = 0
-  /// The operations in those bundles that were not authentic.
+  /// The operations in delivered bundles that were not authentic.
   package internal(set) var forgeries: UInt64 = 0
   /// Bytes of local bundles made durable since startup.
   var bytesWritten: UInt64 = 0

@@ -41,7 +41,7 @@ struct ExecutionState {
   private var confirmedEpoch = LedgerTrust.firstEpoch
   let database: LedgerDatabase
   let lanes: any BundleSource
-  private let authority: SigningAuthority?
+  private let envelopes: EnvelopeVerifier?
   let preparedBundles = PreparedBundles()
   private(set) var unflushed = UnflushedRows()
   /// The part of `unflushed` whose blocks are durable, for other threads.
@@ -73,7 +73,7 @@ struct ExecutionState {
 
   init(
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
-    authority: SigningAuthority?, snapshots: SnapshotService? = nil
+    envelopes: EnvelopeVerifier?, snapshots: SnapshotService? = nil
   ) throws {
     var ledger = ledger
     try ledger.recallEarlyRefusals { lane, after, limit in
@@ -92,7 +92,7 @@ struct ExecutionState {
     history = LedgerHistory(at: ledger)
     self.database = database
     self.lanes = lanes
-    self.authority = authority
+    self.envelopes = envelopes
     isLowOnSpace = WriteBehind.isLowOnSpace(database.directory)
   }
 
@@ -150,7 +150,7 @@ struct ExecutionState {
 
   /// Executes bundles that were never final, in an unsigned block; only a restore may.
   mutating func recover(_ bundles: [SignedBundle]) throws {
-    let block = RecoveryCut.block(of: bundles, after: ledger, authority: authority)
+    let block = RecoveryCut.block(of: bundles, after: ledger, authority: envelopes?.authority)
     let reads = database.reads
     _ = try ledger.load(for: block, read: reads.read)
     var changes = LedgerChanges()
@@ -233,14 +233,14 @@ struct ExecutionState {
     let bundles = try ledger.bundles(below: block.body).map { position in
       guard
         let bundle = try preparedBundles.remove(at: position)
-          ?? lanes.bundle(at: position).map({ PreparedBundle(authority?.authenticate($0) ?? $0) })
+          ?? lanes.bundle(at: position).map({ PreparedBundle(envelopes?.authenticate($0) ?? $0) })
       else { throw BundleNotHeld(position: position) }
       return bundle
     }
     let (header, reads) = (block.header, database.reads)
     let input = BlockToExecute(
       epoch: header.epoch, height: header.height, timestamp: header.timestamp, endsEpoch: endsEpoch,
-      body: block.body, prepared: bundles, isSigned: authority != nil)
+      body: block.body, prepared: bundles, isSigned: envelopes != nil)
     // Only expiry reads or changes rows of questions that are not yet evicted to the database.
     let overlay =
       hasUnflushedExpiry || input.hasRemovals ? unflushed.overlay(on: reads) : nil

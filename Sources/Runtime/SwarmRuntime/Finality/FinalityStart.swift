@@ -57,7 +57,7 @@ enum FinalityStart {
     var state = try makeExecutionState(
       chain, genesisValidators, opening, base: setup.base,
       protocolVersion: setup.configuration.genesis.chainProtocolVersion,
-      authority: setup.authority, lanes: storage.makeReader(), snapshots: snapshots)
+      envelopes: setup.envelopes, lanes: storage.makeReader(), snapshots: snapshots)
 
     state.cachedQuestions = setup.configuration.settings.limits.cachedQuestions
     var engine = BFTConfiguration(
@@ -145,7 +145,7 @@ enum FinalityStart {
     _ chain: ChainID, _ genesisValidators: ValidatorSet, _ opening: LedgerOpening,
     base: GenesisBase? = nil,
     protocolVersion: UInt16 = ProtocolVersion.initial,
-    authority: SigningAuthority? = nil, lanes: Reader, snapshots: SnapshotService? = nil
+    envelopes: EnvelopeVerifier? = nil, lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()
     if let base, let start = try database.reads.executed(at: 0), start.root != base.root {
@@ -164,17 +164,17 @@ enum FinalityStart {
       return try executeStoredBlocks(
         from: createGenesisLedger(
           chain, genesisValidators, protocolVersion: protocolVersion, in: database), database,
-        lanes, authority, snapshots)
+        lanes, envelopes, snapshots)
     }
-    return try executeStoredBlocks(from: ledger, database, lanes, authority, snapshots)
+    return try executeStoredBlocks(from: ledger, database, lanes, envelopes, snapshots)
   }
 
   private static func executeStoredBlocks(
     from ledger: Ledger, _ database: LedgerDatabase, _ lanes: Reader,
-    _ authority: SigningAuthority?, _ snapshots: SnapshotService?
+    _ envelopes: EnvelopeVerifier?, _ snapshots: SnapshotService?
   ) throws -> ExecutionState {
     var state = try ExecutionState(
-      ledger: ledger, database: database, lanes: lanes, authority: authority, snapshots: snapshots)
+      ledger: ledger, database: database, lanes: lanes, envelopes: envelopes, snapshots: snapshots)
     do {
       try state.executeStored(through: database.reads.tip()?.height ?? 0)
     } catch {

@@ -1,7 +1,6 @@
 internal import CoreKit
 internal import Crypto
 internal import GossipCore
-internal import Operations
 internal import Platform
 internal import Records
 internal import Synchronization
@@ -32,9 +31,9 @@ final class BundleVerifier: Sendable {
 
   private let worker = Worker<Job>()
   private let byteCount = Atomic(0)
-  private let authority: SigningAuthority?
+  private let envelopes: EnvelopeVerifier?
 
-  init(_ authority: SigningAuthority?) { self.authority = authority }
+  init(_ envelopes: EnvelopeVerifier?) { self.envelopes = envelopes }
 
   /// The size of the frames that await verification.
   var pendingBytes: Int { byteCount.load(ordering: .relaxed) }
@@ -84,7 +83,7 @@ final class BundleVerifier: Sendable {
       for frame in frames {
         do throws(WireError) {
           let bundle = try SignedBundle(decoding: frame)
-          if let verified = Verified(checking: authority?.authenticate(bundle) ?? bundle) {
+          if let verified = Verified(checking: envelopes?.authenticate(bundle) ?? bundle) {
             bundles.append(verified)
           } else {
             verdicts.append(

@@ -242,9 +242,9 @@ extension SwarmHost: AgentBackend {
     after position: SwarmPosition,
     completion: @escaping (Result<[SignedBundle], ReadFault>) -> Void
   ) {
-    read(completion) { [authority] in
+    read(completion) { [envelopes = setup.envelopes] in
       try $0.bundles(after: position, countMax: 128, bytesMax: 1 << 20).map {
-        authority?.authenticate($0) ?? $0
+        envelopes?.authenticate($0) ?? $0
       }
     }
   }

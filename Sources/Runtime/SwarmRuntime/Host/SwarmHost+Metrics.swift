@@ -22,7 +22,8 @@ extension SwarmHost: MetricSource {
       "Commit-reveal answers that this node withholds until their questions close.",
       \.machine.answersPendingReveal),
     "swarmoracle_bundle_envelopes_verified_total": Metric(
-      "Agents' envelopes that were verified in bundles.", \.machine.envelopesVerified),
+      "Agents' envelopes that were verified in bundles."
+    ) { $0.machine.envelopesVerified + ($0.setup.envelopes?.verifiedCount ?? 0) },
     "swarmoracle_forgeries_total": Metric(
       "Operations of a signed swarm that were not authentic. Only a faulty node writes any.",
       \.machine.forgeries),

@@ -1,6 +1,5 @@
 internal import LaneStorage
 internal import LedgerStorage
-internal import Operations
 internal import Platform
 internal import Primitives
 internal import Reactor
@@ -30,9 +29,9 @@ final class SwarmStores: Sendable {
 
   init(
     _ storage: SwarmStorage, _ finality: FinalityStart.Opened, _ join: SnapshotJoin,
-    _ inbox: SwarmInbox, _ authority: SigningAuthority?
+    _ inbox: SwarmInbox, _ envelopes: EnvelopeVerifier?
   ) {
-    verifier = BundleVerifier(authority)
+    verifier = BundleVerifier(envelopes)
     self.storage = storage
     self.join = join
     self.inbox = inbox

@@ -139,7 +139,7 @@ final class ArchivedChain {
         ?? FinalityStart.createGenesisLedger(
           chain, validators, protocolVersion: protocolVersion, in: database),
       database: database,
-      lanes: bundles, authority: authority)
+      lanes: bundles, envelopes: authority.map(EnvelopeVerifier.init))
   }
 
   // MARK: Blocks
