@@ -32,6 +32,15 @@ import Testing
     #expect(harness.wait(until: 60).map { $0.request.first...$0.request.last } == [1...4])
   }
 
+  @Test func `applied and parked bundles are held, and a gap is not`() {
+    var harness = Harness.connected()
+    let bundles = (0..<3).map { _ in harness.left.write() }
+    let positions = (1...4).map { LanePosition(lane: harness.left.lane, number: $0) }
+    #expect(!positions.contains(where: harness.gossip.holdsBundle))
+    _ = harness.receive(bundles[0], bundles[2])
+    #expect(positions.map(harness.gossip.holdsBundle) == [true, false, true, false])
+  }
+
   @Test func `nothing is pulled while the next bundle is parked on another lane`() {
     var harness = Harness.connected()
     harness.right.write()

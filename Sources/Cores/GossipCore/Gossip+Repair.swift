@@ -27,6 +27,12 @@ extension Gossip {
     return frontier
   }
 
+  /// Whether a bundle has been applied or parked at a position.
+  package func holdsBundle(at position: LanePosition) -> Bool {
+    guard let index = laneIndexes[position.lane] else { return false }
+    return position.number <= lanes[index].number || lanes[index].parked[position.number] != nil
+  }
+
   /// Starts the pulls that are due and fails those that timed out.
   mutating func repair(at now: Moment, into effects: inout GossipEffects) {
     for index in lanes.indices {

@@ -56,6 +56,8 @@ package final class SwarmHost {
   var lag = (lanes: LagDetector<Frontier>(), ledger: LagDetector<UInt64>())
 
   var pulls: [RequestID: (pull: PullID, peer: PeerIndex, byteCount: Int)] = [:]
+  /// The pushed frames whose verdicts the loop has not handled yet.
+  var unverifiedPushCount = 0
   /// The bundles that a repair salvaged, until all are restored.
   var rescue: Rescue?
   var losses: [LossLog.Loss] = []
@@ -112,6 +114,7 @@ package final class SwarmHost {
     precondition(stores == nil, "the swarm \(setup.name) is open")
     stores = opened.stores
     losses = opened.losses
+    unverifiedPushCount = 0
     durableHeads = SortedMap()
     durableRowsHash = withMachine { $0.tables.rowsHash.bytes }
     for head in withMachine({ $0.gossip.heads }) { durableHeads[head.lane] = head }

@@ -11,12 +11,14 @@ internal import Wire
 /// A signature takes about 50 µs to check: too long for a busy event loop (`InlineBudget`). This is
 /// the trust boundary for bundles: only `Verified` ones pass it.
 final class BundleVerifier: Sendable {
-  /// Input from a peer.
+  /// Input from a peer, or an event that must not overtake that input.
   enum Job: Sendable {
     /// Frames that should each be a bundle.
     case frames([[UInt8]], from: PeerIndex, BundleArrival)
     /// The end of a pull, reported after its bundles.
     case pullEnded(PullID, PullOutcome)
+    /// A pull that the frames ahead of it may make unnecessary.
+    case pullDeferred(GossipEffects.Pull)
   }
 
   /// A result posted to the event loop.
@@ -24,9 +26,11 @@ final class BundleVerifier: Sendable {
     /// Bundles with valid signatures and content.
     case bundles([Verified<SignedBundle>], from: PeerIndex, BundleArrival)
     /// Frames that are malformed, or have an invalid signature or content.
-    case rejected(count: Int, from: PeerIndex, reason: String)
+    case rejected(count: Int, from: PeerIndex, BundleArrival, reason: String)
     /// A pull ended.
     case pullEnded(PullID, PullOutcome)
+    /// The frames ahead of a deferred pull have been reported.
+    case pullResumed(GossipEffects.Pull)
   }
 
   private let worker = Worker<Job>()
@@ -67,7 +71,7 @@ final class BundleVerifier: Sendable {
     switch job {
     case .frames(let frames, _, _):
       frames.reduce(0) { $0 + $1.count + frameOverheadBytes }
-    case .pullEnded: 0
+    case .pullEnded, .pullDeferred: 0
     }
   }
 
@@ -76,6 +80,8 @@ final class BundleVerifier: Sendable {
     switch job {
     case .pullEnded(let pull, let outcome):
       return [.pullEnded(pull, outcome)]
+    case .pullDeferred(let pull):
+      return [.pullResumed(pull)]
     case .frames(let frames, let peer, let arrival):
       var bundles: [Verified<SignedBundle>] = []
       var verdicts: [Verdict] = []
@@ -87,10 +93,11 @@ final class BundleVerifier: Sendable {
             bundles.append(verified)
           } else {
             verdicts.append(
-              .rejected(count: 1, from: peer, reason: "invalid signature or content"))
+              .rejected(count: 1, from: peer, arrival, reason: "invalid signature or content"))
           }
         } catch {
-          verdicts.append(.rejected(count: 1, from: peer, reason: "not a bundle: \(error)"))
+          verdicts.append(
+            .rejected(count: 1, from: peer, arrival, reason: "not a bundle: \(error)"))
         }
       }
       if !bundles.isEmpty { verdicts.insert(.bundles(bundles, from: peer, arrival), at: 0) }

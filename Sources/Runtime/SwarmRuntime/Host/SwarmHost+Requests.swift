@@ -16,6 +16,7 @@ extension SwarmHost {
   package func receiveBundle(_ frame: [UInt8], from peer: PeerIndex) {
     guard let verifier = stores?.verifier else { return }
     let job = BundleVerifier.Job.frames([frame], from: peer, .pushed)
+    unverifiedPushCount += 1
     guard verifier.isIdle, setup.authority == nil, admitInline(frame) else {
       return verifier.submit(job)
     }
@@ -32,10 +33,36 @@ extension SwarmHost {
     }
   }
 
+  /// Starts a pull. Returns true if it failed immediately and the core was notified.
+  ///
+  /// The missing bundles may be among the pushes that await verification, so the pull waits for
+  /// those. Their headers cannot be trusted yet: a forged one could suppress the pull.
+  func start(_ pull: GossipEffects.Pull) -> Bool {
+    guard unverifiedPushCount > 0, !holdsFirstBundle(of: pull), let verifier = stores?.verifier
+    else { return send(pull) }
+    verifier.submit(.pullDeferred(pull))
+    return false
+  }
+
+  /// Sends a deferred pull, or ends it if its first bundle has arrived. The core then asks for
+  /// whatever is still missing.
+  private func resume(_ pull: GossipEffects.Pull) {
+    if holdsFirstBundle(of: pull) {
+      step(.pullEnded(pull.identifier, .complete))
+    } else {
+      _ = send(pull)
+    }
+  }
+
+  private func holdsFirstBundle(of pull: GossipEffects.Pull) -> Bool {
+    let first = LanePosition(lane: pull.request.lane, number: pull.request.first)
+    return withMachine { $0.gossip.holdsBundle(at: first) }
+  }
+
   /// Sends a pull. Returns true if it failed immediately and the core was notified.
   ///
   /// No pull starts under backpressure: flow control throttles pushes, but not responses.
-  func start(_ pull: GossipEffects.Pull) -> Bool {
+  private func send(_ pull: GossipEffects.Pull) -> Bool {
     let frame = [RequestKind.pull.rawValue] + pull.request.encoded
     if !links.arePaused, let request = links.request(frame, of: pull.peer) {
       pulls[request] = (pull.identifier, pull.peer, 0)
@@ -173,11 +200,14 @@ extension SwarmHost {
   func handle(_ verdict: BundleVerifier.Verdict) {
     switch verdict {
     case .bundles(let bundles, let peer, let arrival):
+      if arrival == .pushed { unverifiedPushCount -= bundles.count }
       recordArrival(of: bundles, from: peer)
       step(.bundles(bundles, from: peer, arrival))
     case .pullEnded(let pull, let outcome):
       step(.pullEnded(pull, outcome))
-    case .rejected(let count, let peer, let reason):
+    case .pullResumed(let pull): resume(pull)
+    case .rejected(let count, let peer, let arrival, let reason):
+      if arrival == .pushed { unverifiedPushCount -= count }
       counters.bundlesRefused += UInt64(count)
       if peer != .ownDisk { links.drop(peer, "rejected a bundle", reason) }
     }
