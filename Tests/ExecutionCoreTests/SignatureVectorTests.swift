@@ -21,7 +21,8 @@ struct SignatureVectorTests {
       let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       return try JSONValue.parse(Array(Data(contentsOf: tests.appending(path: "Vectors/\(name)"))))
     }
-    (file, added) = try (read("signatures.json"), read("signatures-v8.json")["valid"].list)
+    file = try read("signatures.json")
+    added = try ["signatures-v8.json", "signatures-v9.json"].flatMap { try read($0)["valid"].list }
     authority = try SigningAuthority(
       chain: ChainID(digest: file["chain"].digest),
       admin: AgentID(publicKey: (file["keys"]?["admin"]?["public"]).digest))
@@ -57,7 +58,7 @@ struct SignatureVectorTests {
       if let task = vector.nonNull("task") { #expect(try content(task).context == context) }
       if case .panel(.define(let body)) = operation { panel = body }
       if case .panel(.consult) = operation { #expect(panel.context == context) }
-      if [32, 39, 43, 46].contains(operation.header.tag) {
+      if [32, 39, 43, 46, 47].contains(operation.header.tag) {
         #expect(try (operation.subjectID() as QuestionID).bytes == (vector["fields"]?["id"]).bytes)
       }
       tags.insert(operation.header.tag)
@@ -77,7 +78,7 @@ struct SignatureVectorTests {
     }
   }
 
-  @Test func `the encodings of protocol version 8 decode to their fields`() throws {
+  @Test func `the encodings of protocol versions 8 and 9 decode to their fields`() throws {
     for vector in added {
       let operation = try authority.open(vector["envelope"].bytes).operation
       var fields = fields(of: operation)
@@ -180,6 +181,7 @@ struct SignatureVectorTests {
       [
         "mode": part.mode.rawValue, "rounds": part.rounds, "reward": part.rewardMillionths,
         "recurring": part.isRecurring, "delegates": part.delegates.map(\.bytes),
+        "respondents": part.respondents.map(\.bytes),
         "closeAfterAnswers": part.policy?.closeAfterAnswers,
         "forfeit": part.policy?.forfeitMillionths, "limitNewcomers": part.policy?.limitsNewcomers,
       ]

@@ -17,7 +17,7 @@ struct SignedSwarm {
   static let agents = keys.map { AgentID(publicKey: $0.publicKey) }
   static let asker = agents[5]
   static let form = AnswerFormat(.short).lenient
-  static let signedTags = Set<UInt8>([1, 57]).union(25...35).union(37...46)
+  static let signedTags = Set<UInt8>([1, 57]).union(25...35).union(37...47)
 
   var history: History
   /// Each envelope of `accept`, with the state before its block.
@@ -122,12 +122,13 @@ struct SignedSwarm {
 
   mutating func ask(
     _ mode: QuestionMode = .hybrid, rounds: UInt8 = 0, choices: [String] = [],
-    policy: QuestionPolicy = QuestionPolicy(boundsWeights: true)
+    policy: QuestionPolicy = QuestionPolicy(boundsWeights: true), respondents: [Int] = []
   ) throws -> QuestionID {
     let form = choices.isEmpty ? Self.form : AnswerFormat(.choice)
     var body = QuestionPosting(terms: QuestionTerms(form, policy: policy))
     body.terms?.mode = mode
     body.terms?.rounds = rounds
+    body.terms?.respondents = respondents.map { Self.agents[$0] }.sorted()
     (body.asker, body.text, body.choices) = (Self.asker, "Which city is it?", choices)
     (body.deadlineMilliseconds, body.minimumAnswers) = (now + 5_000, 1)
     body.question = SwarmOperation.ask(body).subjectID()
@@ -229,6 +230,8 @@ extension SignedSwarm {
     try accept(
       .reveal(first), .reveal(second), truth(open, "Rome"), truth(sealed, "Rome", aliases: ["Roma"])
     )
+    let addressed = try ask(respondents: [0])
+    try accept(.answer(answer(addressed, by: 0, "Oslo")), truth(addressed, "Oslo"))
   }
 
   private mutating func tourPanels() throws {

@@ -90,12 +90,12 @@ struct RestartTests {
     nodes[1].crash()
     nodes[1] = try swarm.start(2)
     for number in 1...2 {
-      try swarm.eventually("the rules rise") { try protocolVersion(number) == 8 }
+      try swarm.eventually("the rules rise") { try protocolVersion(number) == 9 }
     }
     nodes[1].crash()
     nodes[1] = try swarm.start(2, variables: older)
-    #expect(nodes[0].line(containing: "a peer's version is too old", "0.9.0") != nil)
-    #expect(nodes[1].line(containing: "this cluster requires swarmoracle 0.9.0 or later") != nil)
+    #expect(nodes[0].line(containing: "a peer's version is too old", "0.10.0") != nil)
+    #expect(nodes[1].line(containing: "this cluster requires swarmoracle 0.10.0 or later") != nil)
   }
 
   @Test func `SIGTERM stops a node cleanly, and in-flight requests get a response`() throws {

@@ -33,8 +33,10 @@ import Wire
       tags { $0.protocolVersion == 7 } == [
         21, 32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 49, 50, 51, 52, 60,
       ])
+    #expect(tags { $0.protocolVersion == 8 } == Array(42...46) + [57])
+    #expect(tags { $0.protocolVersion == 9 } == [47])
     let actions: [(SwarmOperation.QuestionAction, [UInt8])] = [
-      (.ask, [2, 24, 32, 46]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
+      (.ask, [2, 24, 32, 46, 47]), (.answer, [3, 25, 27, 28, 35, 37]), (.debate, [29, 30, 31]),
       (.resolve, [4, 26, 33]),
     ]
     for (action, expected) in actions {
