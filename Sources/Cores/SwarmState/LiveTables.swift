@@ -26,10 +26,10 @@ package import Records
 /// - **I2** A resolution is effective if its question is posted, its resolver is registered and may
 ///   resolve, its value is one of the choices (if there are choices), and no earlier one qualifies.
 /// - **I3** An answer counts if its question is posted, by an agent that is registered and may ask,
-///   its own agent is registered and may answer, and is a delegate or respondent if there are any, it is neither
-///   unrevealed nor revealed too late, it is one of the choices (if there are choices), its
-///   timestamp is not after the deadline, and its stamp is smaller than that of the effective
-///   resolution, if any.
+///   its own agent is registered and may answer, and is a delegate or respondent if there are any,
+///   it is neither unrevealed nor revealed too late, it is one of the choices (if there are
+///   choices), its timestamp is not after the deadline, and its stamp is smaller than that of the
+///   effective resolution, if any.
 /// - **I4** A counted answer counts toward accuracy if the question has an effective resolution by
 ///   another agent; it is correct if the canonical keys are equal, or the texts of a free-text
 ///   question are similar.
