@@ -88,6 +88,24 @@ struct EventRouteTests {
     #expect(durableEvents(sink).map { $0.data["value"]?.string } == ["Paris"])
   }
 
+  @Test func `only its respondents get a question as work, whatever their specialties`() throws {
+    http.node.control.protocolVersion = 9
+    let respondent = http.register("Bob")
+    // Both specialize in factual questions, and neither in analytical ones.
+    let questions = ["factual", "analytical"].map {
+      http.ask(ada, more: #","category":"\#($0)","respondents":["\#(respondent.id)"]"#)
+    }
+    func posted(in topic: String, for agent: TestClient.Agent) throws -> [JSONValue] {
+      durableEvents(try stream("/v1/events?rooms=\(topic)&after=0", token: agent.token))
+        .compactMap { $0.data["posted"] }
+    }
+    let work = try posted(in: "agent:\(respondent.id)", for: respondent)
+    #expect(work.map { $0["id"]?.string } == questions)
+    #expect(work.allSatisfy { $0["respondents"] == [.string(respondent.id)] })
+    #expect(try posted(in: "agent:\(ada.id)", for: ada).isEmpty)
+    #expect(try posted(in: "questions", for: ada) == work)
+  }
+
   @Test func `a reconnecting client sees no gaps or duplicates`() throws {
     let sink = try stream("/v1/events?rooms=questions&after=0")
     for _ in 0..<3 { _ = http.ask(ada) }

@@ -51,7 +51,7 @@ package final class EventFeed: FeedObserver {
   var emptyBlockCount: UInt64 = 0
   var groups: [[Topic]: SubscriberGroup] = [:]
   var groupsByTopic: [Topic: [SubscriberGroup]] = [:]
-  /// The groups with agent topics, which receive new questions by category.
+  /// The groups with agent topics, which receive the new questions meant for their agents.
   var agentGroups: [SubscriberGroup] = []
   /// The groups with pending events or states.
   var scheduledGroups: [SubscriberGroup] = []

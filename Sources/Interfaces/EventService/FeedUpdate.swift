@@ -22,14 +22,28 @@ final class FeedUpdate {
     /// The event's index in the source.
     let index: Int
     let topics: [Topic]
-    /// Whether it is a new question, which is routed to agents by category.
+    /// Whether it is a new question, which is routed to the agents of its `Audience`.
     let isQuestion: Bool
+  }
+
+  /// The agents that a new question is meant for.
+  enum Audience {
+    /// Those with this specialty, and those without any.
+    case specialists(QuestionCategory)
+    case respondents([AgentID])
+
+    func includes(_ agent: AgentID, with specialties: [QuestionCategory]) -> Bool {
+      switch self {
+      case .specialists(let category): specialties.isEmpty || specialties.contains(category)
+      case .respondents(let respondents): respondents.contains(agent)
+      }
+    }
   }
 
   let source: Source
   private var subjects: [Subject]?
   private var events: [Int: FeedEvent?] = [:]
-  private var categories: [Int: QuestionCategory?] = [:]
+  private var audiences: [Int: Audience?] = [:]
 
   init(_ source: Source) {
     self.source = source
@@ -94,17 +108,18 @@ final class FeedUpdate {
     return event
   }
 
-  /// Returns the category of the question posted at an index.
-  func category(at index: Int) -> QuestionCategory? {
-    if let cached = categories[index] { return cached }
-    var category: QuestionCategory?
+  /// Returns the audience of the question posted at an index.
+  func audience(at index: Int) -> Audience? {
+    if let cached = audiences[index] { return cached }
+    var audience: Audience?
     // An operation that cannot be decoded has no event.
     if case .bundle(let bundle) = source,
       case .ask(let posting)? = try? SwarmOperation(decoding: bundle.payloads[index])
     {
-      category = posting.category
+      let respondents = posting.terms?.respondents ?? []
+      audience = respondents.isEmpty ? .specialists(posting.category) : .respondents(respondents)
     }
-    categories[index] = .some(category)
-    return category
+    audiences[index] = .some(audience)
+    return audience
   }
 }

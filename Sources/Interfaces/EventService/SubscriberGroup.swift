@@ -71,8 +71,8 @@ final class SubscriberGroup {
     for topic in topics {
       if subject.topics.contains(topic) { return topic }
       if subject.isQuestion, case .agent(let agent) = topic,
-        let categories = specialties?[agent], let category = update.category(at: subject.index),
-        categories.isEmpty || categories.contains(category)
+        let categories = specialties?[agent], let audience = update.audience(at: subject.index),
+        audience.includes(agent, with: categories)
       {
         return topic
       }
