@@ -23,8 +23,10 @@ extension SharedServices {
       number: header.number, index: index)
     switch operation {
     case .ask(let posting):
+      let isSigned = bundle.authentication != nil
       return Fact("question:new", stamp).event(
-        AskedQuestion(posting: posting, time: stamp.time, isSigned: bundle.authentication != nil))
+        AskedQuestion(posting: posting, time: stamp.time, isSigned: isSigned),
+        statementVersion: isSigned ? posting.protocolVersion : 0)
     case .answer(let posting):
       return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
     case .reveal(let answer):
@@ -89,13 +91,13 @@ private struct Fact: DescribedObject {
     Property("at") { Timestamp($0.milliseconds) },
   ]
 
-  func event(_ payload: some DescribedObject) -> FeedEvent {
+  func event(_ payload: some DescribedObject, statementVersion: UInt16 = 0) -> FeedEvent {
     var writer = JSONWriter(capacity: 512)
     writer.beginObject()
     writeProperties(to: &writer)
     payload.writeProperties(to: &writer)
     writer.endObject()
-    return FeedEvent(type: type, json: writer.bytes)
+    return FeedEvent(type: type, json: writer.bytes, statementVersion: statementVersion)
   }
 }
 

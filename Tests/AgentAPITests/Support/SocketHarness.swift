@@ -31,8 +31,8 @@ final class SocketHarness {
   }
 
   /// Requests a WebSocket upgrade.
-  func open(_ headers: [HTTPField] = []) throws -> Handshake {
-    let request = try #require(HTTPRequest(.get, "/v1/ws", headers: headers))
+  func open(_ headers: [HTTPField] = [], query: String = "") throws -> Handshake {
+    let request = try #require(HTTPRequest(.get, "/v1/ws" + query, headers: headers))
     var handshake = Handshake()
     let responder = Responder(
       park: { true }, respond: { handshake.response = $0 }, stream: { _, _ in RecordingSink() },

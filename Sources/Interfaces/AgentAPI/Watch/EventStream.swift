@@ -17,14 +17,16 @@ final class EventStream: EventSubscriber {
   var isAllowed = { true }
 
   private unowned let hub: WatchHub
+  private let statementVersion: UInt16
   private var subscription: EventSubscription?
   private var sink: (any EventSink)?
   private var writtenAt: Instant
   /// The start of a stall and the unread bytes at that time; `nil` while the client keeps up.
   private var stall: (since: Instant, byteCount: Int)?
 
-  init(_ hub: WatchHub) {
+  init(_ hub: WatchHub, statementVersion: UInt16) {
     self.hub = hub
+    self.statementVersion = statementVersion
     writtenAt = hub.backend.now
   }
 
@@ -46,7 +48,8 @@ final class EventStream: EventSubscriber {
       close()
       return false
     }
-    write(hub.text(of: batch))
+    let text = hub.text(of: batch.limited(toStatementVersion: statementVersion))
+    if !text.isEmpty { write(text) }
     guard let sink, sink.pendingBytes >= WatchHub.pendingBytesMax else { return true }
     stall = (hub.backend.now, sink.pendingBytes)
     return false
