@@ -81,6 +81,16 @@ class Retention(ExportCase):
         counts = [database.count(table) for table in ("decisions", "questions WHERE unit = 'km'", "answers")]
         self.assertEqual(counts, [2, 2, 6])
 
+    def test_a_schema_of_version_3_gets_the_respondents(self):
+        database, ids = Postgres(self), sorted(member["id"] for member in self.members)
+        self.decide("abb", "a")
+        self.tool(f"export {database.flags} --once")
+        database.query("SELECT 1; ALTER TABLE questions DROP respondents; UPDATE export_cursor SET version = 3")
+        self.decide("abb", "a", respondents=ids)
+        self.tool(f"export {database.flags} --once")
+        rows = database.query("SELECT respondents, delegates FROM questions ORDER BY created_at")
+        self.assertEqual(rows, [{"respondents": None, "delegates": []}, {"respondents": ids, "delegates": []}])
+
     def test_a_migration_holds_the_rows_behind_its_cursor(self):
         self.decide("abb", "a")
         flags = "--cursor-file cursor --name history --exec"

@@ -95,7 +95,7 @@ package struct FeedTable: Sendable {
       "choices": .texts, "deadline": .time, "minimum_answers": .integer, "reward": .decimal,
       "created_at": .time, "unit": .text, "tolerance": .decimal, "rounds": .integer,
       "recurring": .flag, "delegates": .words, "close_after_answers": .integer, "forfeit": .decimal,
-      "limit_newcomers": .flag,
+      "limit_newcomers": .flag, "respondents": .words,
     ]
   ) { source in
     let row = try QuestionRow(columns: source.row.values)
@@ -103,6 +103,8 @@ package struct FeedTable: Sendable {
     let tolerance = terms.map { Millionths(Int64($0.form.toleranceMillionths)) }
     let forfeit = terms?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
     let rounds = terms.map { UInt32($0.rounds) }
+    // Null if there are none, as in the rows that a sink had before it got this column.
+    let respondents = terms.flatMap { $0.respondents.isEmpty ? nil : $0.respondents }
     let posting = row.posting
     let text = QuestionText(row.posting)
     return [
@@ -110,7 +112,7 @@ package struct FeedTable: Sendable {
       terms?.form.kind.name, terms?.mode.name, text.choices, time(posting.deadlineMilliseconds),
       posting.minimumAnswers, Millionths(Int64(terms?.rewardMillionths ?? 0)), time(row.stamp),
       terms?.form.unit, tolerance, rounds, terms?.isRecurring, terms?.delegates,
-      terms?.policy?.closeAfterAnswers, forfeit, terms?.policy?.limitsNewcomers,
+      terms?.policy?.closeAfterAnswers, forfeit, terms?.policy?.limitsNewcomers, respondents,
     ]
   }
 

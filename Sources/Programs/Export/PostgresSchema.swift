@@ -40,7 +40,7 @@ enum PostgresSchema {
       """
 
   /// The steps from version 1, in which a new schema starts too.
-  static let migrations = [decisionsMigration, LostRows.migration]
+  static let migrations = [decisionsMigration, LostRows.migration, respondentsMigration]
 
   private static let decisionsMigration =
     FeedTable.all.dropFirst(FeedTable.initial.count).map(\.creation).joined()
@@ -56,6 +56,13 @@ enum PostgresSchema {
       ALTER TABLE export_cursor ADD height_offset bigint NOT NULL DEFAULT 0;
       UPDATE export_cursor SET version = 2;
       """
+
+  /// A lost row gets the column too, or it would never equal the row that comes back.
+  private static let respondentsMigration = """
+    ALTER TABLE questions ADD IF NOT EXISTS respondents jsonb;
+    UPDATE lost_rows SET data = '{"respondents": null}' || data WHERE table_name = 'questions';
+    UPDATE export_cursor SET version = 4;
+    """
 
   /// The statements that apply notices of one kind; `$1` is the array of their IDs.
   static func erasure(of kind: ErasureKind) -> [String] {
