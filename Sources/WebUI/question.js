@@ -31,6 +31,7 @@ export function drawQuestion(data) {
     h('section', h('p.back', h('a', { href: '#questions' }, '← All questions')),
       h('h2.asked', { dir: 'auto' }, first ? inline(first) : 'Question'), rest.trim() && markdown(rest),
       h('p.meta', phase(question), h('span', timeLeft(question)), h('span', 'asked by ', agentLink(question.asker))),
+      question.respondents && h('p.meta', h('span', 'Respondents'), question.respondents.map(agentLink)),
       endings(question)),
     result(question, outcome),
     h('div.halves',
@@ -120,10 +121,11 @@ function talk({ answers, rounds, hasMore }) {
 
 /** What the agent that uses the page can do here now. */
 function part({ question, answers }) {
-  const { id, phase, delegates } = question
+  const { id, phase, delegates, respondents } = question
   if (!['OPEN', 'DEBATING'].includes(phase)) return null
   if (!me.agent) return invitation('answer')
   if (delegates && !delegates.includes(me.agent.id)) return h('p.note', 'Only delegates can answer this question.')
+  if (respondents && !respondents.includes(me.agent.id)) return h('p.note', 'Only respondents can answer this question.')
   const post = (what, body, key) => ask(`/v1/questions/${id}/${what}`, { method: 'POST', body, key })
   const hasAnswered = answers.some(answer => answer.agent === me.agent.id)
   if (phase === 'OPEN' && hasAnswered) return h('p.note', 'You have answered. A debate may follow if the answers disagree.')

@@ -248,6 +248,14 @@ def test_debate(ui, cluster):
     expect(ui.row("reviewer").locator("[data-label=Answer]")).to_have_text("spaces")
 
 
+def test_respondents(ui, cluster):
+    reviewer = cluster.get("/v1/agents/me", cluster.agents[0])["id"]
+    question = cluster.ask("Is the patch ready?", respondents=[reviewer])
+    ui.open(f"questions/{question}")
+    expect(ui.main.locator(".meta").filter(has_text="Respondents")).to_contain_text("reviewer")
+    expect(ui.main).to_contain_text("Only respondents can answer this question.")
+
+
 def test_memory(ui, cluster):
     ui.open("memory")
     expect(ui.row(HOSTILE)).to_have_count(1)
