@@ -19,7 +19,7 @@ struct WriteKind: Sendable {
 
   static let all = [
     debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion,
-    commitRevealAnswer,
+    commitRevealAnswer, respondents, respondentsDebate,
     records, memory,
     memoryFacts, space,
     erasure,
@@ -179,7 +179,8 @@ extension WriteKind {
     try session.send("POST", "\(path)/resolve", ["value": "yes"])
   }
 
-  private static func ask(_ session: WriteSession, _ terms: JSONValue) throws -> String {
+  /// Asks a question, with `terms` replacing the defaults, and returns its id.
+  static func ask(_ session: WriteSession, _ terms: JSONValue) throws -> String {
     let text = "Does \(session.name) survive?"
     let defaults: JSONValue = [
       "text": .string(text), "choices": ["yes", "no"], "deadlineSeconds": WriteFixture.deadline,
