@@ -59,15 +59,11 @@ struct FinalityBench: Benchmark {
       .value(
         "only", "PART", choices: ["latency", "questions", "life"], "latency, questions or life")
     ) { $0 }
-    program = options.value(
-      .value("program", "FILE", "the binary that runs the nodes"), parse: Files.absolute)
+    program = options.program()
   }
 
   func run(_ context: BenchContext) throws -> Int32 {
-    var context = context
-    if let program {
-      context.launcher = NodeLauncher(program: program, arguments: context.launcher.arguments)
-    }
+    let context = context.running(program)
     let latency = try includes("latency") ? measureLatency(context) : nil
     let lifecycle = LifecycleBench(settings: settings, history: history)
     var costs = try includes("questions") ? lifecycle.measureQuestions(context) : []

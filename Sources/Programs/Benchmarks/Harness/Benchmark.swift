@@ -1,5 +1,6 @@
 internal import Platform
 internal import Configuration
+internal import Database
 internal import JSONText
 internal import LoadKit
 internal import ProgramKit
@@ -63,6 +64,14 @@ struct BenchContext: Sendable {
   /// Changes the settings with which every node starts.
   var configure: @Sendable (inout NodeSettings) -> Void = { _ in }
 
+  /// Returns a context whose nodes run `program`, if there is one.
+  func running(_ program: String?) -> BenchContext {
+    guard let program else { return self }
+    var context = self
+    context.launcher = NodeLauncher(program: program, arguments: launcher.arguments)
+    return context
+  }
+
   /// Prints a report in the format that the command line asks for.
   func report(_ json: JSONValue, _ text: String) {
     console.write(
@@ -120,6 +129,24 @@ extension LocalCluster {
         throw WorkFailure("the nodes did not agree on a leader and membership within a minute")
       }
     }
+  }
+
+  /// Waits until everything is final, and buffered rows and a snapshot in progress are written.
+  func waitForFlush() throws {
+    SystemClock.pause(milliseconds: Int(WriteBehind.delayNanoseconds(rows: .max) / 1_000_000))
+    try settle()
+    for node in probes(timeoutMilliseconds: 30_000) {
+      while try node.text("/metrics").contains("\nswarmoracle_snapshot_in_progress 1") {
+        SystemClock.pause(milliseconds: 200)
+      }
+    }
+  }
+}
+
+extension OptionReader {
+  /// Declares `--program`.
+  mutating func program() -> String? {
+    value(.value("program", "FILE", "the binary that runs the nodes"), parse: Files.absolute)
   }
 }
 

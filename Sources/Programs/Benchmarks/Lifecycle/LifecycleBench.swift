@@ -131,13 +131,7 @@ struct LifecycleBench: Sendable {
           milliseconds: Int(QuestionLifecycle.gracePeriod(under: ProtocolVersion.latest)) + 1_500)
         try cluster.settle()
       }
-      SystemClock.pause(milliseconds: Int(WriteBehind.delayNanoseconds(rows: .max) / 1_000_000))
-      try cluster.settle()
-      for node in cluster.probes(timeoutMilliseconds: 30_000) {
-        while try node.text("/metrics").contains("\nswarmoracle_snapshot_in_progress 1") {
-          SystemClock.pause(milliseconds: 200)
-        }
-      }
+      try cluster.waitForFlush()
     }
     cost.snapshots = try cluster.settle().views[0].snapshots - snapshots
     // The allocator takes a second to return the buffers of the last snapshot.
