@@ -15,6 +15,7 @@ package enum BenchCommands {
       IdleBench.subcommand(launcher), SocketBench.subcommand(launcher),
       GossipBench.subcommand(launcher, adding: Delays.options),
       AgentsBench.subcommand(launcher, adding: Delays.options),
+      LoopBench.subcommand(launcher, adding: Delays.options),
       PanelBench.subcommand(launcher, adding: Delays.options),
       SwarmsBench.subcommand(launcher, adding: Delays.options),
       SpreadBench.subcommand(launcher, adding: [.output]),

@@ -16,7 +16,7 @@ package final class ConnectionGroup {
   /// The responses and failures so far.
   package fileprivate(set) var counts = LoadCounts()
   /// Whether responses are counted yet.
-  var isCounting = false
+  package var isCounting = false
   /// Connections that have sent all of their requests.
   fileprivate(set) var finishedCount = 0
   fileprivate let loop: EventLoop
