@@ -23,7 +23,8 @@ package final class SharedServices {
   let totalsRefresh = SingleFlight()
   var openQuestions = OpenQuestions()
   let indexing = SingleFlight()
-  var questionWaits = QuestionWaits()
+  /// The awaited questions that are not final yet. The ledger rejects one without an event.
+  var unconfirmedQuestions: Set<QuestionID> = []
   /// The swarm's tag in consistency tokens.
   package let positionTag: UInt64?
   package private(set) lazy var writer = LaneWriter(
@@ -65,9 +66,7 @@ package final class SharedServices {
   var isServing: Bool { !isSuspended && !isStopping }
 
   private func endWaitsUnlessServing() {
-    guard !isServing else { return }
-    backend.requestWaits.expire([.question])
-    backend.requestWaits.wakeAll()
+    if !isServing { backend.requestWaits.wakeAll() }
   }
 
   /// Whether this node takes part in a ledger that settles questions.

@@ -7,15 +7,6 @@ package import ServiceKit
 internal import SwarmBackend
 internal import SwarmState
 
-/// The requests that wait for work or for an outcome, by their subject. An operation wakes only
-/// those that it concerns, and each then checks its own condition.
-struct QuestionWaits {
-  fileprivate var byAgent: [AgentID: [WaitID<Void>]] = [:]
-  fileprivate var byQuestion: [QuestionID: [WaitID<Void>]] = [:]
-  /// The awaited questions that are not final yet. The ledger rejects one without an event.
-  fileprivate var unconfirmed: Set<QuestionID> = []
-}
-
 extension QuestionReader {
   /// The time for which a demand for a block holds a place among the waiting writes.
   private static let demandMilliseconds = 1_000
@@ -24,7 +15,7 @@ extension QuestionReader {
 
   /// Completes when an agent may have new work, at the deadline, or when the node stops serving.
   package func waitForWork(of agent: AgentID, until deadline: Instant) -> Deferred<Void> {
-    wait(in: \.byAgent, for: agent, until: deadline)
+    wait(on: .work(agent), until: deadline)
   }
 
   /// Completes when a question has ended for good, at the deadline, or when the node stops serving.
@@ -41,12 +32,12 @@ extension QuestionReader {
       let left = question.deadlineMilliseconds + 1 - min(now, question.deadlineMilliseconds)
       if now <= question.deadlineMilliseconds { end = min(end, backend.now + .milliseconds(left)) }
     } else if ledgerLifecycle(of: id) == nil {
-      shared.questionWaits.unconfirmed.insert(id)
+      shared.unconfirmedQuestions.insert(id)
     }
     if mayAdvance(question) {
       demandBlock(for: backend.lanes.filter { !isFinal(through: $0) }.map { ($0.lane, $0.number) })
     }
-    return try wait(in: \.byQuestion, for: id, until: end).then { () throws(APIProblem) in
+    return try wait(on: .question(id), until: end).then { () throws(APIProblem) in
       try waitForEnd(of: id, until: deadline)
     }
   }
@@ -59,37 +50,25 @@ extension QuestionReader {
       .isOver
   }
 
-  private func wait<Subject>(
-    in table: WritableKeyPath<QuestionWaits, [Subject: [WaitID<Void>]]>, for subject: Subject,
-    until deadline: Instant
-  ) -> Deferred<Void> {
-    .later { [shared] done in
-      var own: WaitID<Void>?
-      let wait = shared.backend.requestWaits.begin(.question, until: deadline, onTimeout: ()) {
-        if let others = shared.questionWaits[keyPath: table][subject] {
-          let rest = others.filter { $0.number != own?.number }
-          shared.questionWaits[keyPath: table][subject] = rest.isEmpty ? nil : rest
-        }
-        done(.success(()))
-      }
-      own = wait
-      shared.questionWaits[keyPath: table][subject, default: []].append(wait)
-    }
+  private func wait(on subject: WaitSubject, until deadline: Instant) -> Deferred<Void> {
+    .later { done in waits.begin(.question, on: subject, until: deadline) { done(.success(())) } }
   }
+
+  private var waits: PendingRequests { backend.requestWaits }
 
   // MARK: Waking
 
   /// Takes note of operations that have become durable.
   package func observe(_ bundle: SignedBundle) {
     let isIndexing = shared.openQuestions.state != .unused
-    guard isIndexing || !shared.questionWaits.byQuestion.isEmpty else { return }
+    guard isIndexing || waits.count(.question) > 0 else { return }
     var needsBlock = false
     for (offset, bytes) in bundle.payloads.enumerated() {
       guard let (action, id) = SwarmOperation.peekAction(of: bytes) else { continue }
       if action == .ask {
         if isIndexing { observeAsk(id, bytes, at: bundle.stamp(ofOperation: offset)) }
-      } else if shared.questionWaits.byQuestion[id] != nil {
-        if action == .resolve, !shared.isFinalizing { wake(waitersOn: id) }
+      } else if waits.isAwaited(.question(id)) {
+        if action == .resolve, !shared.isFinalizing { waits.wake(.question(id)) }
         needsBlock = needsBlock || summary(of: id).map(mayAdvance) ?? false
       }
     }
@@ -119,41 +98,32 @@ extension QuestionReader {
       switch event.kind {
       case .closed(let id, _, _):
         shared.openQuestions.remove(id)
-        wake(waitersOn: id)
+        waits.wake(.question(id))
       case .debate(let id, _, _):
         let voters = ledgerQuestions.awaitedVotes(on: id)
-        let hasFewerVoters = voters.count < shared.questionWaits.byAgent.count
+        let hasFewerVoters = voters.count < waits.count(.question)
         wake(hasFewerVoters ? voters.map(\.key) : waitingAgents.filter(voters.contains))
       case .block, .reached, .record: break
       }
     }
-    for id in shared.questionWaits.unconfirmed.sorted() {
-      let isAwaited = shared.questionWaits.byQuestion[id] != nil
+    for id in shared.unconfirmedQuestions.sorted() {
+      let isAwaited = waits.isAwaited(.question(id))
       if isAwaited, let question = posted(id) {
         guard let ledger = shared.finality, ledger.hasExecuted(question.stamp) else { continue }
-        if isMissingFromLedger(question) { wake(waitersOn: id) }
+        if isMissingFromLedger(question) { waits.wake(.question(id)) }
       }
-      shared.questionWaits.unconfirmed.remove(id)
+      shared.unconfirmedQuestions.remove(id)
     }
   }
 
   /// In ascending order, so that a simulation is repeatable.
-  private var waitingAgents: [AgentID] { shared.questionWaits.byAgent.keys.sorted() }
+  private var waitingAgents: [AgentID] {
+    waits.awaitedSubjects.compactMap { if case .work(let agent) = $0 { agent } else { nil } }
+      .sorted()
+  }
 
   private func wake(_ agents: [AgentID]) {
-    end(agents.flatMap { shared.questionWaits.byAgent.removeValue(forKey: $0) ?? [] })
-  }
-
-  private func wake(waitersOn id: QuestionID) {
-    end(shared.questionWaits.byQuestion.removeValue(forKey: id) ?? [])
-  }
-
-  /// Ends waits outside the caller's turn, which may still be applying what they will read.
-  private func end(_ waits: [WaitID<Void>]) {
-    guard !waits.isEmpty else { return }
-    backend.later {
-      backend.forEachInBatches(waits[...]) { backend.requestWaits.end($0, with: ()) }
-    }
+    for agent in agents { waits.wake(.work(agent)) }
   }
 
   // MARK: Demand

@@ -1,5 +1,6 @@
 package import ControlCore
 package import Primitives
+package import Records
 
 /// The reasons for which a request waits.
 package enum WaitReason: String, CaseIterable, Sendable {
@@ -42,6 +43,10 @@ package enum WaitSubject: Hashable, Sendable {
   case panels
   /// The ledger's executed height.
   case executedHeight
+  /// The answers and votes that an agent owes.
+  case work(AgentID)
+  /// The end of a question.
+  case question(QuestionID)
   /// Whether the swarm serves requests. A change wakes the waits on every subject.
   case serving
 }
@@ -63,8 +68,8 @@ package struct WaitID<Value>: Sendable {
 /// Invariants:
 /// - **W1** A wait ends once: ending it removes it, and later attempts are no-ops.
 /// - **W2** A wait has a deadline, and a value that it ends with on timeout.
-/// - **W3** A wait with a subject is checked once after it begins and once after it is woken, and
-///   at no other time. So an idle one adds nothing to a loop iteration.
+/// - **W3** A wait with a subject is checked only after it begins or is woken.
+///   So an idle one adds nothing to a loop iteration.
 /// - **W4** The order of checks and completions depends only on the order of calls.
 ///
 /// Confined to the loop thread.
@@ -99,6 +104,9 @@ package final class PendingRequests {
 
   /// Returns the number of requests waiting for `reason`.
   package func count(_ reason: WaitReason) -> Int { counts[reason.index].now }
+
+  /// The subjects on which requests wait, in no defined order.
+  package var awaitedSubjects: some Collection<WaitSubject> { subjects.keys }
 
   /// Whether any request waits on a subject.
   package func isAwaited(_ subject: WaitSubject) -> Bool { subjects[subject] != nil }
@@ -137,6 +145,18 @@ package final class PendingRequests {
     if isAbandoned != nil { abandonableIDs.append(wait.id) }
     // The subject may have changed since the caller looked at it.
     wake(wait.id)
+  }
+
+  /// Begins a wait that ends when it is woken or at the deadline. The caller has just checked its
+  /// condition, and checks it again afterwards.
+  package func begin(
+    _ reason: WaitReason, on subject: WaitSubject, until deadline: Instant,
+    completion: @escaping () -> Void
+  ) {
+    let wait = add(reason, deadline, (), completion)
+    wait.check = { () }
+    wait.subject = subject
+    subjects[subject, default: []].append(wait.id)
   }
 
   /// Ends a wait, unless it has already ended.
