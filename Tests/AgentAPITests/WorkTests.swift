@@ -1,6 +1,8 @@
 import AgentAPI
+import AgentService
 import AnswerCore
 import HTTPServer
+import HandlerKit
 import JSONText
 import NodeCore
 import Operations
@@ -335,6 +337,14 @@ struct OutcomeWaitTests {
     swarm.pass(milliseconds: 1_000)
     #expect(sent.reply?.json["refusedBecause"] != nil)
     #expect(swarm.work(of: 0).isEmpty)
+  }
+
+  @Test func `waits leave connections for the writes that end them`() {
+    swarm.http.api.service.shared.questionWaitsMax = 1
+    let path = "/v1/questions/\(swarm.ask(swarm.respondents(1)))/consensus"
+    #expect(swarm.wait(for: path).reply == nil)
+    #expect(swarm.wait(for: path).reply?.json["phase"] == "OPEN")
+    #expect(swarm.wait(for: "/v1/agents/me/work").reply?.problem == "overloaded")
   }
 
   @Test func `an unknown question does not wait`() {

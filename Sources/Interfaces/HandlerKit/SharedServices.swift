@@ -35,6 +35,9 @@ package final class SharedServices {
   package weak var directory: (any SwarmDirectory)?
   /// The swarm's usage and limits, if it has limits.
   package var budget: SwarmBudget?
+  /// The limit on requests that wait for work or for an outcome. Each holds a connection, and the
+  /// writes that they wait for need some too.
+  package var questionWaitsMax = Int.max
   /// The swarm's name.
   package var swarm = "main"
   /// The hosts that webhooks may post to.

@@ -133,18 +133,10 @@ extension QuestionHandler {
   private func awaitSettlement(_ summary: QuestionSummary) throws(APIProblem) -> Deferred<
     QuestionProgress
   > {
-    let isSettled = { questions.isSettled(summary.question) }
-    let settlement: Deferred<Void?> =
-      context.options.level < .final || isSettled()
-      ? .now(())
-      : .later { done in
-        backend.wait(for: .outcome, until: context.deadline) {
-          isSettled() ? () : nil
-        } completion: {
-          done(.success($0))
-        }
-      }
-    return try settlement.then { _ throws(APIProblem) in
+    let settlement: Deferred<Void> =
+      context.options.level < .final
+      ? .now(()) : try questions.waitForEnd(of: summary.question, until: context.deadline)
+    return try settlement.then { () throws(APIProblem) in
       try computeProgress([questions.summary(of: summary.question) ?? summary]).map { $0[0] }
     }
   }

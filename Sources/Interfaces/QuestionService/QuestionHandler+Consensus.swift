@@ -169,7 +169,8 @@ package struct ConsensusRequest: Request {
 
 extension QuestionHandler {
   func getConsensus(_ request: ConsensusRequest) throws(APIProblem) -> Deferred<ConsensusView> {
-    guard request.waitMilliseconds > 0 else { return try currentConsensus() }
+    // Without room, the client gets the tentative outcome and polls.
+    guard request.waitMilliseconds > 0, questions.canWait else { return try currentConsensus() }
     let deadline = context.start + .milliseconds(request.waitMilliseconds)
     return try questions.waitForEnd(of: try context.questionID(), until: deadline).then {
       () throws(APIProblem) in

@@ -128,6 +128,9 @@ extension QuestionHandler {
         return .now(WorkList(items: []))
       }
       try requireServing()
+      guard questions.canWait else {
+        throw .overloaded(2, "too many requests are waiting; raise limits.apiConnections")
+      }
       let end = share.isWhole ? deadline : min(deadline, backend.now + Self.takeoverInterval)
       return try questions.waitForWork(of: agent.agent, until: end).then { () throws(APIProblem) in
         try requireServing()

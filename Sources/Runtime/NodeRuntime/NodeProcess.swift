@@ -1,13 +1,13 @@
-internal import Encryption
-internal import HandlerKit
-internal import AgentService
-internal import LaneStorage
 internal import AdminSocket
 internal import AgentAPI
+internal import AgentService
 package import Configuration
 internal import ControlStorage
 internal import CoreKit
+internal import Encryption
 internal import HTTPServer
+internal import HandlerKit
+internal import LaneStorage
 internal import NodeCore
 internal import Platform
 internal import Primitives
@@ -64,8 +64,11 @@ package final class NodeProcess {
     try NodeProcess.connect(node, logger)
     sockets = try NodeStart.makeSocketServer(capacity, on: loop)
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
-    node.fleet.makeAPI = { [sockets] in
-      AgentAPI($0, origins: settings.apiOrigins, sockets: sockets, budget: budget)
+    let spareConnections = min(capacity.connections / 4, 128)
+    let waitsMax = capacity.connections - spareConnections
+    node.fleet.makeAPI = { [sockets] service in
+      service.shared.questionWaitsMax = waitsMax
+      return AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
     }
     http = try HTTPPump(
       loop: loop,

@@ -13,6 +13,9 @@ extension QuestionReader {
 
   // MARK: Waiting
 
+  /// Whether another request may begin to wait.
+  package var canWait: Bool { waits.count(.question) < shared.questionWaitsMax }
+
   /// Completes when an agent may have new work, at the deadline, or when the node stops serving.
   package func waitForWork(of agent: AgentID, until deadline: Instant) -> Deferred<Void> {
     wait(on: .work(agent), until: deadline)
