@@ -27,6 +27,12 @@ const nodeMilliseconds = 5_000;
 const tryMilliseconds = 8_000;
 // The longest wait for a lock that a node accepts in one request.
 const waitMillisecondsMax = 60_000;
+// The longest wait for an outcome in one request. A node that hangs is noticed only after it.
+const outcomeWaitMilliseconds = 10_000;
+// Shorter, since a signing client then asks another node: this one may withhold the verdict.
+const signedWaitMilliseconds = 5_000;
+// The latest protocol version whose questions a signing client can verify.
+const statementVersion = 9;
 // A longer timer would fire at once.
 const timerMax = 2 ** 31 - 1;
 // Stands for an idempotency key that is yet to be generated.
@@ -141,6 +147,18 @@ export class SwarmOracle {
    * is known; one without is never resent. Set `read` if the request writes nothing, so that it is
    * retried on other nodes regardless of its HTTP method. */
   async call(method, path, options = {}) {
+    const listsQuestions = method === "GET" && path === "/v1/questions";
+    if (listsQuestions && this.#mayBeSigned) {
+      try {
+        return await this.#call(method, path, { ...options, query: { statementVersion, ...options.query } });
+      } catch (error) {
+        if (!rejectsParameter(error, "statementVersion")) throw error;
+      }
+    }
+    return this.#call(method, path, options);
+  }
+
+  async #call(method, path, options) {
     const verified = this.#keyFile && (await this.#signed(method.toUpperCase(), path, options));
     if (!verified) return this.#send(method, path, options);
     return options.text ? json(verified) : verified;
@@ -249,14 +267,34 @@ export class SwarmOracle {
    * outcome instead, so check `settled` and `phase`. */
   async outcome(questionId, { timeout = 60_000, signal } = {}) {
     const end = performance.now() + timeout;
+    let waitsAtNode = true;
     for (let pause = 250; ; pause = Math.min(pause * 1.5, 2_000)) {
-      const most = Math.max(end - performance.now(), 1_000);
-      const outcome = await this.questions.consensus(questionId, { signal, timeout: most });
-      const left = end - performance.now();
+      const sentAt = performance.now();
+      const wait = waitsAtNode ? Math.floor(this.#outcomeWait(end - sentAt)) : 0;
+      const options = { signal, timeout: Math.max(end - sentAt, 0) + 1_000 };
+      if (wait > 0) options.waitMilliseconds = wait;
+      let outcome;
+      try {
+        outcome = await this.questions.consensus(questionId, options);
+      } catch (error) {
+        // After a failover the wait starts anew, and may outlast the timeout at a healthy node.
+        const mayBeWaiting = error.kind === "unreachable";
+        if (!(wait > 0 && (mayBeWaiting || rejectsParameter(error, "waitMilliseconds")))) throw error;
+        waitsAtNode = false;
+        continue;
+      }
+      const now = performance.now();
       // Nodes of version 0.7 and earlier do not say whether a question is settled.
-      if ((!undecided.includes(outcome.phase) && outcome.settled !== false) || left <= 0) return outcome;
-      await this.#wait(Math.min(pause, left), signal);
+      if ((!undecided.includes(outcome.phase) && outcome.settled !== false) || now >= end) return outcome;
+      const next = Math.min(sentAt + pause, end);
+      if (next > now) await this.#wait(next - now, signal);
     }
+  }
+
+  #outcomeWait(left) {
+    // One node must not use up the time of a signing client.
+    if (this.#keyFile && left > 1_000) return Math.min(left / 2, signedWaitMilliseconds);
+    return Math.min(left, outcomeWaitMilliseconds);
   }
 
   /** Subscribes to topics: `for await (const event of swarm.events("questions", "question:ID"))`.
@@ -264,7 +302,7 @@ export class SwarmOracle {
    * `patience`, the milliseconds to wait for a reachable node; `signal`, to close the stream. */
   events(...rooms) {
     const options = typeof rooms.at(-1) === "object" ? rooms.pop() : {};
-    return this.#stream(new Following(rooms, options.after), options);
+    return this.#stream(new Following(rooms, options.after, this.#mayBeSigned), options);
   }
 
   /** Cancels all calls and streams. */
@@ -274,6 +312,11 @@ export class SwarmOracle {
   }
 
   // Signed swarms
+
+  /** A custodial agent has no key, and cannot tell whether its swarm is signed. `main` never is. */
+  get #mayBeSigned() {
+    return this.#keyFile !== undefined || this.#swarm !== "main";
+  }
 
   /** Returns the signing module and the key. */
   async #signing() {
@@ -659,6 +702,8 @@ export class SwarmOracle {
     const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), patience);
     const isOver = () => this.#closed || stop.signal.aborted || signal?.aborted;
     let wasOpen = false;
+    // Holds for one connection, since the next may reach an upgraded node.
+    let isOldNode = false;
     while (!isOver()) {
       const node = this.#nodes[tries.node];
       const limit = this.#limit(tryMilliseconds, stop.signal, signal);
@@ -666,7 +711,7 @@ export class SwarmOracle {
       let trouble = new SwarmOracleError("unreachable", "the stream ended");
       const note = (error) => void (trouble = unreachable(error, node));
       try {
-        const [path, own] = following.request();
+        const [path, own] = following.request(isOldNode);
         const headers = { ...this.#headers(tries, path), ...own, Accept: "text/event-stream" };
         const request = { headers, signal: limit.signal, redirect: "manual" };
         const response = await this.#fetch(node + this.#scoped(path), request).catch(note);
@@ -693,6 +738,10 @@ export class SwarmOracle {
           }
         } else if (response) {
           trouble = refusal(response, (await response.text().catch(note)) ?? "", node);
+          if (!isOldNode && rejectsParameter(trouble, "statementVersion")) {
+            isOldNode = true;
+            continue;
+          }
           // A swarm is unknown between its termination and its restore.
           if (!passes(trouble) && !(wasOpen && trouble.kind === "unknown-swarm")) throw trouble;
         }
@@ -703,6 +752,7 @@ export class SwarmOracle {
       }
       if (isOver()) return;
       following.broke();
+      isOldNode = false;
       const pause = hasMoved ? 0 : await this.#failed(tries, trouble);
       if (pause === null) {
         if (trouble.kind === "unknown-swarm") throw trouble;
@@ -1010,23 +1060,26 @@ class Frames {
  * the next node sends all of it again, and what was given already is passed over. */
 class Following {
   #rooms;
+  #mayBeSigned;
   frames = new Frames();
   // How often which events came since the cursor: on this connection, and on earlier ones.
   #given = new Map();
   #known = new Map();
 
-  constructor(rooms, after) {
+  constructor(rooms, after, mayBeSigned) {
     if (rooms.length === 0) throw new TypeError('no topic given: pass one such as "questions"');
     this.#rooms = rooms.join(",");
+    this.#mayBeSigned = mayBeSigned;
     this.cursor = after;
   }
 
   /** The path, and header fields for cursors that are too long for one. */
-  request() {
+  request(isOldNode) {
+    const version = this.#mayBeSigned && !isOldNode ? `&statementVersion=${statementVersion}` : "";
     const isLong = (this.cursor?.length ?? 0) > 2_000;
     const after = this.cursor && !isLong ? `&after=${encodeURIComponent(this.cursor)}` : "";
     const headers = isLong ? { "Last-Event-ID": this.cursor } : {};
-    return [`/v1/events?rooms=${encodeURIComponent(this.#rooms)}${after}`, headers];
+    return [`/v1/events?rooms=${encodeURIComponent(this.#rooms)}${version}${after}`, headers];
   }
 
   /** What came since the cursor will come again. */
@@ -1252,6 +1305,11 @@ function passes(error) {
 /** Whether the position is from another swarm, as after a restore. */
 function isStale(error) {
   return error.problem?.errors?.some(({ field, rule }) => field === "X-Position" && rule === "swarm") ?? false;
+}
+
+/** Whether the node is of a release that lacks a query parameter. */
+function rejectsParameter(error, name) {
+  return error.problem?.errors?.some(({ field, rule }) => field === `query.${name}` && rule === "unknown") ?? false;
 }
 
 function unreachable(trouble, node) {

@@ -9,7 +9,7 @@ import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./rec
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, trim, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { decode, encode, envelope, littleEndian, subjectId, uuid, write, zeroId } from "./wire.js";
+import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
 export { load } from "./key.js";
 export { verifiedEvent } from "./reads.js";
@@ -66,6 +66,13 @@ export class SignedCall extends Reads {
       case "questions": {
         const page = await fetchView();
         return { ...page, questions: await Promise.all(page.questions.map(verifiedQuestion)) };
+      }
+      case "agents/*/work": {
+        const page = await fetchView();
+        const work = [];
+        for (const item of page.work) work.push({ ...item, question: await verifiedQuestion(item.question) });
+        if (work.length === 0) this.suspectWithholding();
+        return { ...page, work };
       }
       case "questions/*":
         return this.question(subject, query);
@@ -179,7 +186,7 @@ export class SignedCall extends Reads {
    * @param {string} action @param {string} subject @param {Fields} body */
   async #act(action, subject, body) {
     const view = await this.failingOver(() => this.question(subject));
-    const fields = { ...decode(view.statement, 32, 46), agent: this.key.id };
+    const fields = { ...decode(view.statement, ...questionTags), agent: this.key.id };
     if (action === "answers") {
       const [slot, tag] = [`answer-${view.id}`, view.mode === "bft" ? 28 : 25];
       return { ...statements.answer(body, fields), tag, slot, salt: await this.#salt(slot) };
@@ -334,10 +341,10 @@ export class SignedCall extends Reads {
       const row = await this.row("signer", agent);
       return row && (tag === 1 || row[2] === "1");
     }
-    if ([46, 34].includes(tag)) {
+    if ([46, 47, 34].includes(tag)) {
       const row = await this.row("question_state", id);
       // A closed question has no window left, or is settled.
-      return row && (tag === 46 || row[4] === "0" || row[7] === "1");
+      return row && (tag !== 34 || row[4] === "0" || row[7] === "1");
     }
     if ([25, 28].includes(tag)) {
       const row = await this.row("answer", id, agent);

@@ -6,7 +6,7 @@ import { verify } from "./proofs.js";
 import { digest, find, provenRow, verdictRow } from "./receipts.js";
 import { categories, label, modes, present, types, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { decode, encode, subjectId, taskContext, uuid, write } from "./wire.js";
+import { decode, encode, questionTags, subjectId, taskContext, uuid, write } from "./wire.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
 /** A client's nodes, as one call uses them.
@@ -27,7 +27,7 @@ const deadlineMax = Date.parse("9999-12-31T23:59:59.999Z");
 /** Returns a question with the fields that its asker signed.
  * @param {Fields} view @returns {Promise<Fields>} */
 export async function verifiedQuestion(view) {
-  const posting = decode(view.statement, 32, 46);
+  const posting = decode(view.statement, ...questionTags);
   verify(posting.id === (await subjectId(posting)) && posting.id === write("16", view.id), "a question matches its ID");
   return {
     ...view, ...present(posting, ["choices", "minimumAnswers", "rounds"]), id: uuid(posting.id),
@@ -35,7 +35,7 @@ export async function verifiedQuestion(view) {
     category: categories[posting.category - 1], type: types[posting.type - 1], unit: posting.unit || undefined,
     deadline: new Date(Math.min(Number(posting.deadline), deadlineMax)).toISOString(),
     tolerance: Number(posting.tolerance) / 1e6 || undefined, reward: Number(posting.reward) / 1e6,
-    forfeit: Number(posting.forfeit) / 1e6,
+    forfeit: Number(posting.forfeit) / 1e6, respondents: posting.respondents?.map(uuid),
   };
 }
 
@@ -95,8 +95,8 @@ export class Reads {
     throw errors.mostFrequent() ?? failure;
   }
 
-  /** Has the next call ask another node, since this one may be withholding a verdict. */
-  #suspectWithholding() {
+  /** Has the next call ask another node, since this one may be withholding a verdict or work. */
+  suspectWithholding() {
     this.nodes.prefer(this.nodes.route.node + 1);
   }
 
@@ -173,7 +173,7 @@ export class Reads {
   /** @param {Fields} view @param {string} subject */
   async outcome(view, subject) {
     if (view.settled !== true) {
-      this.#suspectWithholding();
+      this.suspectWithholding();
       const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
       return { ...without(view, "conclusive", "verdict"), winner: null, resolution: null, settled: false, phase };
     }
@@ -189,7 +189,7 @@ export class Reads {
   async consultation(view, subject, { isPolled = false } = {}) {
     const result = { ...without(view, "answer", "truth", "correct", "conclusive", "verdict"), id: uuid(subject) };
     if (phases.includes(view.phase)) {
-      if (isPolled) this.#suspectWithholding();
+      if (isPolled) this.suspectWithholding();
       return without(result, "receipt");
     }
     const [proven, answer] = await this.verdict("consultation", subject);

@@ -9,6 +9,7 @@ import { write, zeroId } from "./wire.js";
 const lenient = ["integer", "decimal", "short", "free"];
 const rules = ["vote", "rank", "synthesize", "adaptive"];
 const passes = ["abstained", "failed", "budget"];
+const respondentsMax = 256;
 export const categories = ["factual", "predictive", "analytical", "creative"];
 export const modes = ["hybrid", "bft", "dpor"];
 export const types = [
@@ -76,13 +77,26 @@ export function question(body, now) {
   const choices = (body.choices ?? []).map((/** @type {string} */ text) => trim(text));
   let type = code(body, "type", types, "unit" in body || "tolerance" in body ? 4 : choices.length > 0 ? 1 : 6);
   if (choices.length === 0) type = types.lastIndexOf(types[type - 1]) + 1;
+  const respondents = respondentsOf(body);
   return {
-    tag: 46, type, unit: prose(body, "unit"), mode: code(body, "mode", modes), recurring: 0, rounds, delegates: [],
+    tag: respondents.length > 0 ? 47 : 46, respondents,
+    type, unit: prose(body, "unit"), mode: code(body, "mode", modes), recurring: 0, rounds, delegates: [],
     tolerance: scaled(body, "tolerance"), reward: scaled(body, "reward"), forfeit: scaled(body, "forfeit"),
     closeAfterAnswers, limitNewcomers, text: prose(body, "text", 10), category: code(body, "category", categories),
     deadline: "deadline" in body ? Date.parse(body.deadline) : now + scaled(body, "deadlineSeconds", 3_600_000, 3),
-    minimumAnswers: Math.min(minimumAnswers, closeAfterAnswers || 1e6), choices,
+    minimumAnswers: Math.min(minimumAnswers, closeAfterAnswers || 1e6, respondents.length || 1e6), choices,
   };
+}
+
+/** Returns the distinct respondents in ascending order, as the ledger requires.
+ * @param {Fields} body @returns {string[]} */
+function respondentsOf({ respondents, mode }) {
+  if (respondents === undefined) return [];
+  if (!Array.isArray(respondents) || respondents.length === 0 || respondents.length > respondentsMax) {
+    throw new RangeError(`respondents must list 1 to ${respondentsMax} agents`);
+  }
+  if (mode === "dpor") throw new TypeError("respondents cannot be combined with the mode dpor");
+  return [...new Set(respondents.map((agent) => write("16", agent)))].sort();
 }
 
 /** @param {Fields} body @param {Fields} question */

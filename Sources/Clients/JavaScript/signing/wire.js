@@ -6,6 +6,7 @@ import { blake, bytesOf, hex, sha, utf8 } from "./crypto.js";
 /** @typedef {Record<string, any>} Fields */
 
 export const zeroId = "00".repeat(16);
+export const questionTags = [32, 46, 47];
 
 const form = "type:u8 unit:text tolerance:var";
 const answer = `id:16 agent:16 ${form} value:text content:text reasoning:text confidence:var stake:var`;
@@ -39,6 +40,7 @@ const layouts = {
   44: `${step} action:16 wording:16`,
   45: "id:16 agent:16 automatic:u8",
   46: `${terms} forfeit:var limitNewcomers:u8 ${question}`,
+  47: `${terms} forfeit:var limitNewcomers:u8 respondents:*16 ${question}`,
   57: "agent:16",
 };
 
