@@ -38,5 +38,6 @@ if ! is_smoke; then
   step 'the adapters do what the stores of their frameworks do' "$python" Tests/Clients/adapters.py
 fi
 step 'locks, watches and typed events' "$python" Tests/Clients/coordination.py
+step 'workers in JavaScript' node --test Tests/Clients/JavaScript/workers.mjs
 step 'nothing is lost or told twice while nodes die' \
   "$python" Tests/Clients/follow_through_kills.py "$program" "$cluster"

@@ -10,8 +10,9 @@ export class SwarmOracleError extends Error {
   constructor(kind: string, message: string, members?: object);
   /** The last part of the problem's type, such as "already-answered"; or "unreachable", "closed".
    * With a signing key also "verification-failure": no node proved its response, though a write may have
-   * been applied; and "inconclusive": a faulty node could have chosen the winner by omitting answers. */
-  kind: ErrorKind | "verification-failure" | "inconclusive";
+   * been applied; and "inconclusive": a faulty node could have chosen the winner by omitting answers.
+   * From `serve` also "journal-failed": the journal of statements cannot be read or written. */
+  kind: ErrorKind | "verification-failure" | "inconclusive" | "journal-failed";
   /** For "inconclusive", what the call would have returned. */
   result?: unknown;
   status?: number;
@@ -98,6 +99,51 @@ export interface LocksResource {
   hold<Result>(name: string, body: (lock: HeldLock) => Result, options?: HoldOptions): Promise<Awaited<Result>>;
 }
 
+/** A full answer of a worker's function. It needs `value` or `content`. */
+export interface Reply {
+  value?: string | number | boolean;
+  content?: string;
+  reasoning?: string;
+  confidence?: number;
+  /** Ignored in a debate. */
+  stake?: number;
+}
+
+/** An agent's latest answer in a debate. A function may return one to adopt it. */
+export interface Position {
+  agent: string;
+  value?: string;
+  content?: string;
+  reasoning?: string;
+  confidence?: number;
+}
+
+/** The argument of a worker's function: a question, and the state of its debate. */
+export interface Assignment extends Omit<Question, "answers"> {
+  /** 0 for the first answer, and otherwise the debate round. */
+  round: number;
+  /** The other agents' positions in a debate; otherwise empty. */
+  answers: Position[];
+  /** This agent's position in a debate. */
+  ownAnswer?: Position;
+}
+
+/** A value, a full answer, or nothing: a pass, which in a debate keeps the agent's position. */
+export type AnswerResult = string | number | boolean | Reply | null | undefined | void;
+
+export type AnswerFunction = (question: Assignment) => AnswerResult | PromiseLike<AnswerResult>;
+
+export interface ServeOptions {
+  /** The number of questions in progress, from 1 to 100. Default: 1. */
+  concurrency?: number;
+  /** Only questions in these categories. */
+  categories?: ReadonlyArray<Question["category"]>;
+  /** Required with a signing key: the directory of signed statements, which the key's processes must share. */
+  journal?: string;
+  /** Stops the worker gracefully. */
+  signal?: AbortSignal;
+}
+
 /** The client has moved to another node; or it has dropped a consistency token that its node cannot
  * satisfy, so that reads may miss its earlier writes. */
 export type Failover =
@@ -147,6 +193,10 @@ export class SwarmOracle {
   /** Adds the other members to the nodes that the client fails over to, and returns all URLs. */
   discover(options?: CallOptions): Promise<string[]>;
   outcome(questionId: string, options?: CallOptions): Promise<TentativeOutcome>;
+  /** Answers the agent's questions and debates with a function, and shares them with its other processes.
+   * Resolves once `signal` has aborted and the calls in progress have ended. Rejects if a node refuses to
+   * list the work, as for a revoked token, and with "closed" after `close`. */
+  serve(answer: AnswerFunction, options?: ServeOptions): Promise<void>;
   events(...rooms: [string, ...string[]] | [string, ...string[], EventOptions]): EventStream;
   close(): void;
 }

@@ -1,5 +1,5 @@
 // The JavaScript SDK for SwarmOracle: one module without dependencies, for browsers and Node 18 or later.
-// Only a client with a signing key also needs the folder `signing`.
+// Only a signing key also needs the folder `signing`, and only `serve` the folder `worker`.
 //
 //   const swarm = new SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], { token });
 //   const question = await swarm.questions.ask("What is the capital of Australia?");
@@ -17,6 +17,14 @@ async function importSigning() {
     return await import("./signing/call.js");
   } catch (cause) {
     throw new Error("a signing key needs the SDK's folder `signing` beside swarmoracle.js", { cause });
+  }
+}
+
+async function importWorker() {
+  try {
+    return await import("./worker/worker.js");
+  } catch (cause) {
+    throw new Error("serve needs the SDK's folder `worker` beside swarmoracle.js", { cause });
   }
 }
 
@@ -84,6 +92,8 @@ export class SwarmOracle {
   #token;
   // The `source` of the signing key; once that is loaded, also its `key` and `token`.
   #keyFile;
+  // The record of signed statements. Only a worker's client has one.
+  #journal;
   // The number of nodes that the caller gave. Nodes have named the rest.
   #givenCount;
   #preference = new Preference();
@@ -297,6 +307,43 @@ export class SwarmOracle {
     return Math.min(left, outcomeWaitMilliseconds);
   }
 
+  /** Answers the agent's questions and debates with a function, until `signal` aborts and the calls in
+   * progress have ended. */
+  async serve(answer, { signal, journal, ...options } = {}) {
+    const { Worker } = await importWorker();
+    const client = this.#followingMajority();
+    const worker = new Worker(client, answer, options);
+    const signer = this.#keyFile && (await client.#openJournal(journal));
+    const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
+    // It has no time limit, and tells of `close`.
+    const closing = this.#limit(timerMax);
+    closing.pause();
+    closing.signal.addEventListener("abort", () => {
+      worker.stop();
+      client.close();
+    });
+    const stop = () => worker.stop();
+    signal?.addEventListener("abort", stop);
+    try {
+      if (!signal?.aborted) await Promise.race([worker.run(random(crypto, 8), signer), closing.over]);
+    } finally {
+      signal?.removeEventListener("abort", stop);
+      closing.end();
+    }
+  }
+
+  /** Returns a copy of this client that leaves a node which is cut off. */
+  #followingMajority() {
+    const { position, onFailover } = this;
+    const options = { token: "", swarm: this.#swarm, timeout: this.#timeout, preferQuorum: true, position, onFailover };
+    const client = new SwarmOracle(this.#nodes, options);
+    client.#token = this.#token;
+    client.#keyFile = this.#keyFile;
+    client.#givenCount = this.#givenCount;
+    client.#preferred = this.#preferred;
+    return client;
+  }
+
   /** Subscribes to topics: `for await (const event of swarm.events("questions", "question:ID"))`.
    * The last argument may be options: `after`, a cursor ("0" is the beginning; default: now);
    * `patience`, the milliseconds to wait for a reachable node; `signal`, to close the stream. */
@@ -327,6 +374,15 @@ export class SwarmOracle {
     return { ...signing, key: file.key };
   }
 
+  /** Has all statements pass through a journal. Returns it, and the key's agent. */
+  async #openJournal(path) {
+    if (!path) throw new TypeError("a signing key needs { journal: PATH }, the same in all processes that use the key");
+    const { Journal, key, uuid } = await this.#signing();
+    const agent = uuid(key.id);
+    this.#journal = await Journal.open(path, key);
+    return { agent, journal: this.#journal };
+  }
+
   /** Returns the verified result, or undefined if the endpoint has nothing to sign or verify. */
   async #signed(method, path, { query, body, key: given, timeout, signal }) {
     if (!((timeout ?? this.#timeout) > 0)) throw new RangeError("the timeout must be positive");
@@ -346,7 +402,7 @@ export class SwarmOracle {
       route,
       signal,
     };
-    const result = await new SignedCall(key, nodes, request, registeredKeys).run();
+    const result = await new SignedCall(key, nodes, request, registeredKeys, this.#journal).run();
     const isDoubtful = result?.conclusive === false && (result.winner || result.answer);
     if (!isDoubtful || method === "PUT" || this.allowInconclusive) return result;
     const message = "the outcome is not conclusive: a faulty node could have chosen it";

@@ -2,6 +2,7 @@
 // the path of its admin's key file.
 
 import assert from "node:assert/strict";
+import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -9,11 +10,13 @@ import { tmpdir } from "node:os";
 import process from "node:process";
 import { text as readText } from "node:stream/consumers";
 import { before, describe, test } from "node:test";
+import { promisify } from "node:util";
 import { signerOf, utf8 } from "../../../Sources/Clients/JavaScript/signing/crypto.js";
 import { envelope, subjectId, taskContext } from "../../../Sources/Clients/JavaScript/signing/wire.js";
 import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
 
 const nodes = process.env.SWARMORACLE_API.split(",");
+const sdk = "../../../Sources/Clients/JavaScript/swarmoracle.js";
 const text = "Which is the capital of Australia?";
 const choices = ["Canberra", "Adelaide"];
 const unverifiable = { kind: "verification-failure" };
@@ -84,7 +87,7 @@ test("envelopes match the vectors", async () => {
     if ([35, 37].includes(fields.tag)) continue;
     assert.equal(await envelope(fields, context, chain, await signerOf(keys[signer].seed)), expected, name);
     if (task) assert.equal(await taskContext(task), context, name);
-    if ([32, 39].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
+    if ([32, 39, 47].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
   }
 });
 
@@ -99,6 +102,7 @@ describe("a signed swarm", () => {
   describe("questions", questionTests);
   describe("questions behind a faulty node", faultTests);
   describe("panels", panelTests);
+  describe("workers", workerTests);
 });
 
 function keyTests() {
@@ -283,5 +287,82 @@ function panelTests() {
     await assert.rejects(rank(connect(members[2], url), id), unverifiable);
     await rank(connect(members[2], [url, ...nodes]), id);
     assert.equal((await asker.consultations.cancel(id)).conclusive, false);
+  });
+}
+
+function journalFor(t) {
+  const directory = mkdtempSync(`${tmpdir()}/journal-`);
+  t.after(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
+/** Serves the category "creative", in which the other tests leave no open questions, until `until` settles. */
+async function serving(workers, until) {
+  const stop = new AbortController();
+  const options = { categories: ["creative"], signal: stop.signal };
+  const served = workers.map(([client, answer, journal]) => client.serve(answer, { ...options, journal }));
+  try {
+    return await Promise.race([until, ...served]);
+  } finally {
+    stop.abort();
+    await Promise.all(served);
+  }
+}
+
+function askRespondents(agents, options) {
+  const respondents = agents.map(({ id }) => id);
+  return ask({ category: "creative", closeAfterAnswers: undefined, respondents, ...options });
+}
+
+function workerTests() {
+  test("respondents are signed, listed and streamed, and a node cannot change them", async (t) => {
+    const id = await askRespondents([members[1], members[0], members[1]], { category: "analytical" });
+    const expected = [members[0].id, members[1].id].sort();
+    const { respondents, minimumAnswers } = await asker.questions.get(id);
+    assert.deepEqual([respondents, minimumAnswers], [expected, 2]);
+    assert.deepEqual((await asker.questions.list().next()).value.respondents, expected);
+    for await (const event of asker.events("questions", { after: "0" })) if (event.posted?.id === id) break;
+
+    const claiming = await proxy(t, { change: (reply) => reply.replaceAll(members[0].id, members[2].id) });
+    assert.deepEqual((await connect(asker, claiming).questions.get(id)).respondents, expected);
+    const forging = await proxy(t, { change: changeStatement });
+    await assert.rejects(connect(members[0], forging).questions.work("me"), unverifiable);
+    await assert.rejects(members[2].answers.submit(id, { value: "Canberra" }), { status: 403 });
+  });
+
+  test("a signing key does not serve without a journal", async () => {
+    await assert.rejects(members[0].serve(() => "Canberra"), /needs \{ journal/);
+  });
+
+  test("a node that rejects the read of a question does not make the answer invalid", async (t) => {
+    const liar = await serve(t, (_, response) => response.writeHead(422).end('{"type":"/invalid","detail":"no"}'));
+    await assert.rejects(connect(members[0], liar).answers.submit(asker.id, { value: "Canberra" }), unverifiable);
+  });
+
+  test("workers debate, and correct an answer that is malformed", async (t) => {
+    t.mock.method(console, "warn", () => {});
+    const id = await askRespondents(members, { choices: undefined, type: "integer", rounds: 1 });
+    const opinions = [["5 to 10", 5], [6], [7]];
+    const workers = members.map((member, index) => {
+      return [member, ({ round }) => (round > 0 ? 7 : opinions[index].shift()), journalFor(t)];
+    });
+    const { winner, round } = await serving(workers, connect(asker, nodes, { allowInconclusive: true }).outcome(id));
+    assert.deepEqual([winner, round, opinions.flat()], ["7", 1, []]);
+  });
+
+  test("the answer of a process that has died is sent in place of a new one", async (t) => {
+    const [id, journal] = [await askRespondents([members[0]]), journalFor(t)];
+    const script = `const { SwarmOracle } = await import("${new URL(sdk, import.meta.url)}");
+      const send = fetch;
+      globalThis.fetch = (url, request) => (/answers\\?/.test(url) ? process.exit(0) : send(url, request));
+      // In a group of its own, so that its lock takes no share from the next worker.
+      const categories = ["creative", "predictive"];
+      await new SwarmOracle().serve(() => "Adelaide", { categories, journal: "${journal}" });`;
+    const env = { ...process.env, SWARMORACLE_SIGNING_KEY: members[0].signingKey };
+    await promisify(execFile)(process.execPath, ["--input-type=module", "-e", script], { env });
+    const answer = t.mock.fn(() => "Canberra");
+    const outcome = connect(asker, nodes, { allowInconclusive: true }).outcome(id);
+    const { winner } = await serving([[members[0], answer, journal]], outcome);
+    assert.deepEqual([winner, answer.mock.callCount()], ["Adelaide", 0]);
   });
 }

@@ -41,3 +41,11 @@ export async function typed(swarm: SwarmOracle, error: SwarmOracleError): Promis
   }
   return await swarm.locks.hold("job", (lock) => Promise.resolve(lock.token));
 }
+
+export async function serving(swarm: SwarmOracle, signal: AbortSignal): Promise<void> {
+  await swarm.serve((question) => question.choices[0], { concurrency: 4, categories: ["factual"], signal });
+  await swarm.serve(async ({ round, answers, ownAnswer }) => (round > 0 ? (answers[0] ?? ownAnswer) : { value: 7 }));
+  await swarm.serve(() => {}, { journal: "agent.journal" });
+  // @ts-expect-error: a list is no answer.
+  await swarm.serve((question) => question.choices);
+}

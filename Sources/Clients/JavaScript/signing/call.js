@@ -3,6 +3,7 @@
 
 import { SwarmOracleError } from "../swarmoracle.js";
 import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
+import { answerSlot, debateSlot } from "./journal.js";
 import { verify } from "./proofs.js";
 import { Reads, verifiedQuestion } from "./reads.js";
 import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./receipts.js";
@@ -11,8 +12,10 @@ import { choice, keyed, present, prose, trim, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
+export { Journal } from "./journal.js";
 export { load } from "./key.js";
 export { verifiedEvent } from "./reads.js";
+export { uuid };
 
 /** @typedef {import("./wire.js").Fields} Fields */
 
@@ -28,15 +31,18 @@ export class SignedCall extends Reads {
   #request;
   #body;
   #registeredKeys;
+  #journal;
 
   /** @param {import("./key.js").Key} key @param {import("./reads.js").Nodes} nodes
    * @param {{ method: string, path: string, query?: Fields, body: Fields, key: string }} request
-   * @param {Map<string, string>} registeredKeys Receives the key file of a new agent, by its token. */
-  constructor(key, nodes, request, registeredKeys) {
+   * @param {Map<string, string>} registeredKeys Receives the key file of a new agent, by its token.
+   * @param {import("./journal.js").Journal} [journal] */
+  constructor(key, nodes, request, registeredKeys, journal) {
     super(key, nodes);
     this.#request = request;
     this.#body = present(request.body);
     this.#registeredKeys = registeredKeys;
+    this.#journal = journal;
   }
 
   /** Returns undefined if the endpoint has nothing to sign or verify. */
@@ -70,7 +76,11 @@ export class SignedCall extends Reads {
       case "agents/*/work": {
         const page = await fetchView();
         const work = [];
-        for (const item of page.work) work.push({ ...item, question: await verifiedQuestion(item.question) });
+        for (const item of page.work) {
+          const question = await verifiedQuestion(item.question);
+          verify(Number.isInteger(item.round) && item.round >= 0 && item.round <= question.rounds, "the round exists");
+          work.push({ ...item, question });
+        }
         if (work.length === 0) this.suspectWithholding();
         return { ...page, work };
       }
@@ -131,7 +141,7 @@ export class SignedCall extends Reads {
       case "questions/*/critiques":
       case "questions/*/revisions":
       case "questions/*/votes":
-        return this.#send(await this.#act(route.split("/")[2], id, this.#body));
+        return this.#send(await this.#claim(await this.#act(route.split("/")[2], id, this.#body)));
       case "panels/*":
         return this.#define(id);
       case "consultations":
@@ -185,10 +195,14 @@ export class SignedCall extends Reads {
   /** Returns a statement about a question.
    * @param {string} action @param {string} subject @param {Fields} body */
   async #act(action, subject, body) {
-    const view = await this.failingOver(() => this.question(subject));
+    const view = await this.failingOver(() => this.question(subject)).catch((error) => {
+      // The read is valid. A caller that believed otherwise would blame its answer, and sign another.
+      if (!["invalid", "malformed-json", "payload-too-large"].includes(error.kind)) throw error;
+      throw new SwarmOracleError("verification-failure", `a node has rejected a valid read: ${error.message}`);
+    });
     const fields = { ...decode(view.statement, ...questionTags), agent: this.key.id };
     if (action === "answers") {
-      const [slot, tag] = [`answer-${view.id}`, view.mode === "bft" ? 28 : 25];
+      const [slot, tag] = [answerSlot(view.id), view.mode === "bft" ? 28 : 25];
       return { ...statements.answer(body, fields), tag, slot, salt: await this.#salt(slot) };
     }
     if (action === "resolve") {
@@ -200,7 +214,7 @@ export class SignedCall extends Reads {
       return { ...fields, tag: aliases.length > 0 ? 33 : 26, value, aliases, slot: `truth-${view.id}` };
     }
     const round = Number((body.round ??= view.round || 1));
-    const slot = `${action}-${view.id}-${round}`;
+    const slot = debateSlot(action, view.id, round);
     if (action === "revisions") return { ...statements.answer(body, fields), tag: 30, round, slot };
     const answerOf = write("16", body.answerOf);
     if (action === "critiques") {
@@ -209,6 +223,15 @@ export class SignedCall extends Reads {
     }
     const answerKey = await this.failingOver(() => this.#latestAnswer(subject, answerOf, Math.min(round, 3)));
     return { ...fields, tag: 31, round, answerOf, answerKey, text: prose(body, "reasoning"), slot };
+  }
+
+  /** Returns the statement to send: with a journal, the first that any process had for the slot.
+   * @param {Fields} fields */
+  async #claim(fields) {
+    if (!this.#journal) return fields;
+    const { operation, body } = await this.#journal.claim(fields.slot, encode(fields), this.#body);
+    this.#body = body;
+    return { ...decode(operation, fields.tag), slot: fields.slot };
   }
 
   /** @param {string} question @param {string} agent @param {number} lastRound */
@@ -327,8 +350,10 @@ export class SignedCall extends Reads {
     try {
       return await this.failingOver(attempt, errors);
     } catch (error) {
-      for (const { slot, hash, bytes } of signed) {
-        if (slot && (await errors.provesMalformed(bytes))) this.key.forget(slot, hash);
+      for (const [index, { slot, hash, bytes }] of signed.entries()) {
+        if (!slot || !(await errors.provesMalformed(bytes))) continue;
+        this.key.forget(slot, hash);
+        await this.#journal?.release(slot, encode(operations[index]));
       }
       throw error;
     }

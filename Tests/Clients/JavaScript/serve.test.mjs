@@ -1,0 +1,269 @@
+// Workers, their journal, and waits for outcomes, against a mock node.
+
+import assert from "node:assert/strict";
+import { EventEmitter, once } from "node:events";
+import { mkdtemp, readdir, rm, utimes, writeFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import { tmpdir } from "node:os";
+import { text as readText } from "node:stream/consumers";
+import { describe, mock, test } from "node:test";
+import { Journal, answerSlot } from "../../../Sources/Clients/JavaScript/signing/journal.js";
+import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+
+const never = new Promise(() => {});
+const problem = (kind, status, fields) => [status, { type: `/problems/${kind}`, detail: "because", ...fields }];
+const unknownParameter = (name) => problem("invalid", 422, { errors: [{ field: `query.${name}`, rule: "unknown" }] });
+const item = (id, round = 0) => ({ id, round, endsAt: "2999-01-01T00:00:00Z", question: { id, answers: 3 } });
+const warn = mock.method(console, "warn", () => {});
+
+/** A node that lists each of `work` until it has accepted the answer or the vote. `routes` overrides responses, by
+ * method and last word of the path; a route that returns nothing leaves the response to the node. */
+async function mockNode(t, work, routes = {}) {
+  const node = Object.assign(new EventEmitter(), { requests: [] });
+  const done = ({ path }) => {
+    work = work.filter(({ id }) => !path.includes(`/${id}/`));
+    node.emit(work.length > 0 ? "progress" : "done");
+    return [201, {}];
+  };
+  const defaults = {
+    "GET me": () => [200, { id: "ada" }],
+    "POST leases": () => [201, { lease: 7 }],
+    "POST locks": () => [200, { token: 1 }],
+    "DELETE leases": () => [200, {}],
+    "GET work": ({ query }) => {
+      const listed = work.filter(({ id }) => !query.except?.split(",").includes(id)).slice(0, query.limit);
+      return listed.length > 0 ? [200, { work: listed }] : never;
+    },
+    "POST answers": done,
+    "POST votes": done,
+    "POST revisions": () => [201, {}],
+  };
+  const server = createServer(async (message, response) => {
+    const { pathname: path, searchParams } = new URL(message.url, "http://node");
+    const route = `${message.method} ${/\/(leases|locks)\b/.exec(path)?.[1] ?? path.split("/").at(-1)}`;
+    const body = JSON.parse((await readText(message)) || "null");
+    const request = { route, path, query: Object.fromEntries(searchParams), body, headers: message.headers };
+    node.requests.push(request);
+    node.emit(route, request);
+    const [status, document, headers] = (await routes[route]?.(request)) ?? (await defaults[route](request));
+    response.writeHead(status, headers).end(typeof document === "string" ? document : JSON.stringify(document));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  node.url = `http://127.0.0.1:${server.address().port}`;
+  node.client = new SwarmOracle(node.url, { token: "so_ada", timeout: 1_000, preferQuorum: false });
+  node.sent = (route) => node.requests.filter((request) => request.route === route);
+  node.bodies = (route) => node.sent(route).map(({ body }) => body);
+  return node;
+}
+
+/** Gives the responses in turn, and then nothing. */
+function inTurn(...responses) {
+  return () => responses.shift();
+}
+
+/** Serves until the node emits an event. */
+async function serve(node, answer, options, event = "done") {
+  const stop = new AbortController();
+  node.once(event, () => stop.abort());
+  await node.client.serve(answer, { ...options, signal: stop.signal });
+}
+
+describe("a worker", { concurrency: true }, () => {
+  test("sends values, full answers and passes at quorum, under its lock", async (t) => {
+    const results = { a: false, b: { content: "It is 7.", confidence: 0.9 }, c: null, d: undefined };
+    const node = await mockNode(t, Object.keys(results).map((id) => item(id)));
+    const answer = t.mock.fn(({ id }) => Promise.resolve(results[id]));
+    await serve(node, answer, { categories: ["factual", "creative"] });
+    assert.deepEqual(node.bodies("POST answers"), [{ value: false }, results.b, { pass: true }, { pass: true }]);
+    assert.ok(node.sent("POST answers").every(({ query }) => query.consistency === "quorum"));
+    const [{ round, answers }, ...others] = answer.mock.calls[0].arguments;
+    assert.deepEqual([round, answers, others], [0, [], []]);
+
+    const [{ query, headers }] = node.sent("GET work");
+    assert.match(query.worker, /^workers\/ada\/creative\+factual\/[0-9a-f]{16}$/);
+    assert.equal(node.sent("POST locks")[0].path, `/v1/locks/${encodeURIComponent(query.worker)}`);
+    assert.equal(query.categories, "creative,factual");
+    assert.match(headers["x-require"], /quorum/);
+  });
+
+  test("asks only for its free slots, and releases its lock after the calls in progress", async (t) => {
+    const node = await mockNode(t, [item("a"), item("b")]);
+    const stop = new AbortController();
+    node.on("GET work", ({ query }) => query.except && stop.abort());
+    await node.client.serve(() => once(stop.signal, "abort").then(() => 7), { concurrency: 5, signal: stop.signal });
+    const polls = node.sent("GET work").map(({ query }) => [query.limit, query.except]);
+    assert.deepEqual(polls, [["5", undefined], ["3", "a,b"]]);
+    const last = node.requests.slice(-3).map(({ route }) => route);
+    assert.deepEqual(last, ["POST answers", "POST answers", "DELETE leases"]);
+  });
+
+  test("passes after three calls that throw or return something invalid", async (t) => {
+    const node = await mockNode(t, [item("broken")], { "POST answers": inTurn(problem("invalid", 422)) });
+    const results = [() => assert.fail("the model is down"), () => ({ valeu: 7 }), () => "Darwin"];
+    await serve(node, () => results.shift()());
+    assert.deepEqual(node.bodies("POST answers"), [{ value: "Darwin" }, { pass: true }]);
+    assert.ok(warn.mock.calls.some(({ arguments: [, , error] }) => error?.message === "the model is down"));
+  });
+
+  const failures = { "no-finality": 503, "outcome-unknown": 504, "too-many-writes": 429, "not-found": 404 };
+  for (const [kind, status] of Object.entries(failures)) {
+    test(`resubmits its result after ${kind}, without a pass or another call`, async (t) => {
+      const failure = problem(kind, status);
+      const node = await mockNode(t, [item("a")], { "POST answers": inTurn(failure, failure) });
+      const answer = t.mock.fn(() => 7);
+      await serve(node, answer);
+      assert.deepEqual([node.bodies("POST answers"), answer.mock.callCount()], [Array(3).fill({ value: 7 }), 1]);
+    });
+  }
+
+  test("gives up at the deadline, and leaves out an item that stays listed", async (t) => {
+    const node = await mockNode(t, [{ ...item("late"), endsAt: "2000-01-01T00:00:00Z" }, item("closed"), item("b")], {
+      "POST answers": ({ path }) => {
+        if (path.includes("/late/")) return problem("too-many-writes", 429);
+        if (path.includes("/closed/")) return problem("question-closed", 409);
+      },
+    });
+    const answer = t.mock.fn(() => 7);
+    await serve(node, answer, {}, "progress");
+    assert.deepEqual(answer.mock.calls.map(({ arguments: [{ id }] }) => id), ["late", "closed", "b"]);
+    assert.ok(!warn.mock.calls.some(({ arguments: [, message] }) => message.includes("question closed")));
+  });
+
+  test("works without its lock and through a failed poll, and asks for the lock again", async (t) => {
+    const routes = { "POST leases": inTurn(problem("forbidden", 403)), "GET work": inTurn(problem("overloaded", 429)) };
+    const node = await mockNode(t, [item("a")], routes);
+    const locked = once(node, "POST locks");
+    await serve(node, () => locked.then(() => 7));
+    assert.deepEqual(node.bodies("POST answers"), [{ value: 7 }]);
+  });
+
+  for (const status of [401, 403]) {
+    test(`rejects when its poll gets ${status}`, async (t) => {
+      const node = await mockNode(t, [], { "GET work": () => problem("forbidden", status) });
+      await assert.rejects(node.client.serve(() => 7), { status });
+      assert.equal(node.sent("DELETE leases").length, 1);
+    });
+  }
+
+  test("ends at once when its client is closed, and rejects wrong arguments", async (t) => {
+    const { client } = await mockNode(t, [item("a")]);
+    await assert.rejects(client.serve("7"), TypeError);
+    await assert.rejects(client.serve(() => 7, { concurency: 2 }), TypeError);
+    await assert.rejects(client.serve(() => 7, { concurrency: 0 }), RangeError);
+    await assert.rejects(client.serve(() => client.close() ?? never), { kind: "closed" });
+  });
+});
+
+describe("a worker in a debate", () => {
+  const own = { agent: "ada", value: "7", reasoning: "I counted." };
+  const revised = { agent: "bob", value: "9", reasoning: "I counted again." };
+
+  async function debate(t, answer, revisions = []) {
+    const answers = [own, { agent: "bob", value: "8" }].map((one) => ({ ...one, counted: true }));
+    const first = { round: 1, revisions: [revised, { ...own, value: "0", refused: true }] };
+    const node = await mockNode(t, [item("a", 2)], {
+      "GET answers": () => [200, { answers: [...answers, { agent: "cyd", passed: true, counted: false }] }],
+      "GET rounds": () => [200, { rounds: [first, { round: 2, revisions }] }],
+    });
+    await serve(node, answer);
+    assert.deepEqual(node.bodies("POST votes"), [{ answerOf: "ada", round: 2 }]);
+    return node.bodies("POST revisions");
+  }
+
+  test("sees the latest positions, and revises before it votes", async (t) => {
+    const answer = t.mock.fn(({ answers }) => ({ ...answers[0], stake: 1 }));
+    assert.deepEqual(await debate(t, answer), [{ value: "9", reasoning: revised.reasoning, round: 2 }]);
+    const { round, answers, ownAnswer } = answer.mock.calls[0].arguments[0];
+    assert.deepEqual([round, answers, ownAnswer], [2, [revised], own]);
+  });
+
+  test("only votes if it keeps its answer, passes, or has already revised", async (t) => {
+    assert.deepEqual(await debate(t, () => 7), []);
+    assert.deepEqual(await debate(t, () => null), []);
+    assert.deepEqual(await debate(t, () => 1, [{ ...own, value: "9" }]), []);
+  });
+});
+
+describe("a journal", () => {
+  const key = { chain: "ab".repeat(32), id: "cd".repeat(16) };
+  const slot = answerSlot("q");
+
+  async function open(t) {
+    const parent = await mkdtemp(`${tmpdir()}/journal-`);
+    t.after(() => rm(parent, { recursive: true }));
+    return [await Journal.open(`${parent}/journal`, key), `${parent}/journal`];
+  }
+
+  test("gives concurrent claims one statement, and each chain its own", async (t) => {
+    const [journal, path] = await open(t);
+    const claim = async (_, value) => (await Journal.open(path, key)).claim(slot, `${value}`, { value });
+    const entries = await Promise.all(Array.from({ length: 8 }, claim));
+    assert.deepEqual(entries, Array(8).fill(entries[0]));
+    assert.deepEqual(await journal.body("q", 0), entries[0].body);
+    assert.equal((await readdir(path)).length, 1);
+    assert.equal(await (await Journal.open(path, { ...key, chain: "ef".repeat(32) })).body("q", 0), undefined);
+  });
+
+  test("frees only the statement that was malformed", async (t) => {
+    const [journal] = await open(t);
+    await journal.claim(slot, "01", {});
+    await journal.release(slot, "01");
+    await journal.claim(slot, "02", {});
+    await journal.release(slot, "01");
+    assert.equal((await journal.claim(slot, "03", {})).operation, "02");
+  });
+
+  test("fails if it is damaged, deleted or a file", async (t) => {
+    const [journal, path] = await open(t);
+    const failed = { kind: "journal-failed" };
+    await journal.claim(slot, "01", {});
+    await writeFile(`${path}/${(await readdir(path))[0]}`, "{");
+    await assert.rejects(journal.claim(slot, "02", {}), failed);
+    await rm(path, { recursive: true });
+    await assert.rejects(journal.claim(slot, "02", {}), failed);
+    await writeFile(path, "");
+    await assert.rejects(Journal.open(path, key), failed);
+  });
+
+  test("deletes only its own expired files", async (t) => {
+    const [journal, path] = await open(t);
+    await journal.claim(slot, "01", {});
+    await writeFile(`${path}/notes`, "");
+    for (const name of await readdir(path)) await utimes(`${path}/${name}`, 0, 0);
+    await journal.claim(answerSlot("new"), "02", {});
+    await journal.sweep(new AbortController().signal);
+    assert.deepEqual((await readdir(path)).sort(), [`${key.chain}-${key.id}-answer-new.0`, "notes"]);
+  });
+});
+
+describe("a client", { concurrency: true }, () => {
+  const [open, settled] = [[200, { phase: "OPEN", settled: false }], [200, { phase: "CONSENSUS", settled: true }]];
+  const parameters = (node, name) => node.requests.map(({ query }) => query[name]);
+
+  test("waits for an outcome at the node, or polls one that cannot wait", async (t) => {
+    const responses = inTurn(settled, unknownParameter("waitMilliseconds"), open, settled);
+    const node = await mockNode(t, [], { "GET consensus": responses });
+    assert.ok((await node.client.outcome("q")).settled);
+    assert.ok((await node.client.outcome("q")).settled);
+    assert.deepEqual(parameters(node, "waitMilliseconds"), ["10000", "10000", undefined, undefined]);
+  });
+
+  test("returns the tentative outcome if a wait outlasts the timeout", async (t) => {
+    const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? never : open) });
+    assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
+  });
+
+  test("asks for the newest statements, unless the node lacks the parameter", async (t) => {
+    const stream = [200, "event: question:closed\nid: 1\ndata: {}\n\n", { "Content-Type": "text/event-stream" }];
+    const node = await mockNode(t, [], {
+      "GET questions": inTurn(unknownParameter("statementVersion"), [200, { questions: [{ id: "q" }] }]),
+      "GET events": inTurn(unknownParameter("statementVersion"), stream),
+    });
+    const client = new SwarmOracle(node.url, { token: "so_custodial", swarm: "shared" });
+    t.after(() => client.close());
+    assert.equal((await client.questions.list().next()).value.id, "q");
+    assert.equal((await client.events("questions").next()).value.type, "question:closed");
+    assert.deepEqual(parameters(node, "statementVersion"), ["9", undefined, "9", undefined]);
+  });
+});

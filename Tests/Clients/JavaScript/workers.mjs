@@ -1,0 +1,89 @@
+// Workers against the nodes of SWARMORACLE_API.
+
+import assert from "node:assert/strict";
+import process from "node:process";
+import { describe, test } from "node:test";
+import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+
+const nodes = process.env.SWARMORACLE_API.split(",");
+// Other suites leave no open questions in it.
+const category = "creative";
+const choices = ["Canberra", "Sydney", "Perth"];
+
+async function register(name) {
+  const client = new SwarmOracle(nodes, { token: "" });
+  const { id, apiKey } = await client.agents.register(name, { consistency: "final" });
+  return Object.assign(client, { id, token: apiKey });
+}
+
+/** Returns a function that stops the worker. */
+function serve(t, client, answer, options) {
+  const controller = new AbortController();
+  const served = client.serve(answer, { categories: [category], signal: controller.signal, ...options });
+  const stop = () => {
+    controller.abort();
+    return served;
+  };
+  t.after(stop);
+  return stop;
+}
+
+const asker = await register("Asker");
+
+async function decide(agents, options) {
+  const respondents = agents.map(({ id }) => id);
+  const { id } = await asker.questions.ask("What is the capital?", { category, choices, respondents, ...options });
+  return asker.outcome(id);
+}
+
+describe("workers", { concurrency: true }, () => {
+  test("two workers of one agent share its questions, and one takes over when the other stops", async (t) => {
+    const agent = await register("Twice");
+    const locks = agent.keys.watch({ locks: `workers/${agent.id}/${category}/`, after: 0 });
+    const calls = [t.mock.fn(() => "Canberra"), t.mock.fn(() => "Canberra")];
+    const [stopFirst] = calls.map((answer) => serve(t, agent, answer, { concurrency: 4 }));
+    const counts = () => calls.map((answer) => answer.mock.callCount());
+    const decideMany = (length) => Promise.all(Array.from({ length }, () => decide([agent])));
+    let granted = 0;
+    for await (const { type } of locks) if (type === "lock-granted" && ++granted === 2) break;
+
+    assert.ok((await decideMany(24)).every(({ winner }) => winner === "Canberra"));
+    const [first, second] = counts();
+    assert.equal(first + second, 24);
+    assert.ok(first > 0 && second > 0, `${counts()}`);
+
+    await stopFirst();
+    assert.ok((await decideMany(8)).every(({ winner }) => winner === "Canberra"));
+    assert.deepEqual(counts(), [first, second + 8]);
+  });
+
+  test("a debate ends when each worker has seen the others' positions", async (t) => {
+    const agents = await Promise.all(choices.map(register));
+    const seen = [];
+    for (const [index, agent] of agents.entries()) {
+      serve(t, agent, ({ round, answers, ownAnswer }) => {
+        if (round === 0) return { value: choices[index], reasoning: `I have been to ${choices[index]} myself.` };
+        seen.push([ownAnswer.value, answers.length]);
+        return answers.find(({ reasoning }) => reasoning.includes("Canberra")) ?? ownAnswer;
+      });
+    }
+    const { question, winner, round, settled } = await decide(agents, { rounds: 1 });
+    assert.deepEqual([winner, round, settled], ["Canberra", 1, true]);
+    const { value: { revisions, votes } } = await asker.debate.rounds(question).next();
+    assert.deepEqual([revisions.map(({ value }) => value), votes.length], [["Canberra", "Canberra"], 3]);
+    assert.deepEqual(seen.sort(), [["Canberra", 2], ["Perth", 2], ["Sydney", 2]]);
+  });
+
+  test("a function that throws, or whose answer the node rejects, is retried and then passes", async (t) => {
+    t.mock.method(console, "warn", () => {});
+    const agent = await register("Broken");
+    const answer = t.mock.fn(() => "Darwin");
+    answer.mock.mockImplementationOnce(() => {
+      throw new Error("the model is down");
+    });
+    serve(t, agent, answer);
+    const { question, settled } = await decide([agent]);
+    const { value: { passed } } = await asker.answers.list(question).next();
+    assert.deepEqual([settled, passed, answer.mock.callCount()], [true, true, 3]);
+  });
+});
