@@ -38,6 +38,8 @@ package final class APIClient {
   /// By default the client stays on its side of a partition, as drills and benchmarks need.
   package var preference = NodePreference(prefersQuorum: false, pinsCluster: false)
   package var onFailover: ((Failover) -> Void)?
+  /// Whether it sends `statementVersion`. A signing client does so by default.
+  package lazy var listsAllQuestions = signer != nil
   /// The offer in the last response; `nil` if it had none.
   package private(set) var lastOffer: NodeOffer?
   /// The number of endpoints that the caller gave. Nodes have named the rest.
@@ -251,8 +253,10 @@ package final class APIClient {
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
     limits.stringBytesMax = limits.bytesMax
-    let responseBody = try exchange(
-      method, path, body?.compact ?? [], headers, retryPolicy ?? self.retryPolicy)
+    let request = { [self] (path: String) in
+      try exchange(method, path, body?.compact ?? [], headers, retryPolicy ?? self.retryPolicy)
+    }
+    let responseBody = try method == "GET" ? withStatementVersion(path, request) : request(path)
     let reply = try JSONValue.parse(responseBody, limits: limits)
     if let positions, let newPosition = reply["position"]?.string {
       position = newPosition

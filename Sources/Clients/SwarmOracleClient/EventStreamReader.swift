@@ -61,7 +61,11 @@ final class EventStreamReader {
     var backoff = retryPolicy.backoff
     var failures = 0
     while !isCancelled() {
-      let end = try connect(retryPolicy, body)
+      let versioned = client.listsAllQuestions ? StatementVersion.added(to: path) : path
+      var end = try connect(to: versioned, retryPolicy, body)
+      if case .refused(let refusal, _) = end, StatementVersion.isRejected(by: refusal) {
+        end = try connect(to: path, retryPolicy, body)
+      }
       guard !isCancelled() else { return }
       if hasProgressed { course = Self.course(of: client) }
       let streamError: any Error
@@ -99,7 +103,8 @@ final class EventStreamReader {
 
   /// Reads one connection.
   private func connect(
-    _ retryPolicy: RetryPolicy, _ body: @escaping (EventFrames.Frame) throws -> Bool
+    to path: String, _ retryPolicy: RetryPolicy,
+    _ body: @escaping (EventFrames.Frame) throws -> Bool
   ) throws -> End {
     let watchdog = Watchdog()
     watchdog.reset(milliseconds: retryPolicy.attemptTimeoutMilliseconds)

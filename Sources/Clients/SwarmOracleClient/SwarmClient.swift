@@ -51,7 +51,7 @@ public final class SwarmClient {
   ///   - token: An agent's API key or the operator token. `nil` uses `SWARMORACLE_TOKEN`; the
   ///     empty string sends none.
   ///   - timeoutMilliseconds: The timeout of a call, including retries, in addition to the
-  ///     `waitMilliseconds` in its body.
+  ///     `waitMilliseconds` in its body or query.
   ///   - swarm: The swarm to address. `nil` uses `SWARMORACLE_SWARM`, or `main`.
   ///   - signingKey: For a signed swarm, the path or text of a key file, which replaces `token` and
   ///     `swarm`. Without a token, `nil` uses `SWARMORACLE_SIGNING_KEY`.
@@ -169,10 +169,13 @@ public final class SwarmClient {
     _ method: String, _ path: String, _ body: JSONValue?, key: String?
   ) throws -> Response {
     let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
-    let timeout = query.first { $0.hasPrefix("timeout=") }.flatMap { Int($0.dropFirst(8)) }
-    let poll = query.first { $0.hasPrefix("waitSeconds=") }.flatMap { Int64($0.dropFirst(12)) }
-    let seconds = Int64(UInt8(clamping: body?["waitSeconds"]?.integer ?? poll ?? 0))
-    let wait = Int(clamping: body?["waitMilliseconds"]?.integer ?? 1_000 * seconds)
+    let number = { (name: String) in
+      query.first { $0.hasPrefix(name + "=") }.flatMap { Int64($0.dropFirst(name.count + 1)) }
+    }
+    let timeout = number("timeout").map { Int($0) }
+    let seconds = UInt8(clamping: body?["waitSeconds"]?.integer ?? number("waitSeconds") ?? 0)
+    let milliseconds = body?["waitMilliseconds"]?.integer ?? number("waitMilliseconds")
+    let wait = Int(clamping: milliseconds ?? 1_000 * Int64(seconds))
     // The node immediately rejects values outside these ranges.
     var retryPolicy = RetryPolicy.standard(
       milliseconds: timeoutMilliseconds,

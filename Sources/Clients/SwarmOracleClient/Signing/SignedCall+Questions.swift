@@ -58,6 +58,9 @@ extension SignedCall {
     posting.terms = try terms(of: posting)
     posting.minimumAnswers = try min(
       body.number("minimumAnswers") ?? 3, body.number("closeAfterAnswers") ?? .max)
+    if let respondents = posting.terms?.respondents, !respondents.isEmpty {
+      posting.minimumAnswers = min(posting.minimumAnswers, UInt32(respondents.count))
+    }
     let duration: Int64 = try body.number("deadlineSeconds", scale: 3) ?? 3_600_000
     posting.deadlineMilliseconds =
       body["deadline"]?.string.map { CalendarTime.milliseconds($0) ?? 0 }
@@ -84,6 +87,7 @@ extension SignedCall {
       closeAfterAnswers: body.number("closeAfterAnswers") ?? 0,
       forfeitMillionths: body.number("forfeit", scale: 6) ?? 0, boundsWeights: true)
     terms.policy?.limitsNewcomers = body.flag("limitNewcomers")
+    terms.respondents = try respondents()
     if terms.mode == .dpor,
       case .bytes(let ids)? = try failingOver({
         try row(.delegates, .integer(Int64(posting.category.rawValue)))
@@ -94,6 +98,17 @@ extension SignedCall {
       }
     }
     return terms
+  }
+
+  /// Returns the respondents in ascending order, each once.
+  private func respondents() throws -> [AgentID] {
+    guard let list = body.nonNull("respondents") else { return [] }
+    let texts = body.texts("respondents")
+    // Ignoring a malformed list would sign a question that every agent may answer.
+    guard !texts.isEmpty, texts.count == list.array?.count else {
+      throw APIRefusal(invalid: "respondents must be a list of agent IDs")
+    }
+    return try Set<AgentID>(texts.map { try $0.identifier() }).sorted()
   }
 
   /// Writes to a question; `nil` for an action that needs no signature.

@@ -26,7 +26,20 @@ extension SignedCall {
       "mode": .string(terms.mode.name), "rounds": .number(terms.rounds),
       "reward": millionths(terms.rewardMillionths),
       "forfeit": millionths(UInt64(terms.policy?.forfeitMillionths ?? 0)),
+      "respondents": terms.respondents.isEmpty
+        ? nil : .strings(terms.respondents.map(\.description)),
     ])
+  }
+
+  /// Returns an agent's work with verified questions. Rounds and their deadlines have no proof.
+  static func verified(work list: JSONValue) throws -> JSONValue {
+    guard let items = list["work"]?.array else {
+      throw VerificationFailure("the response has no list of work")
+    }
+    let verifiedItems = try items.map {
+      $0.merging(["question": try verified(question: $0["question"] ?? .null)])
+    }
+    return list.merging(["work": .array(verifiedItems)])
   }
 
   func question(_ id: QuestionID, at path: String? = nil) throws -> (

@@ -101,6 +101,7 @@ struct SignedCall {
           "questions": .array(($0["questions"]?.array ?? []).map(Self.verified(question:)))
         ])
       }
+    case ("GET", "agents", _, "work"): return try read(path, Self.verified(work:))
     case ("GET", "questions", let id, ""): return try question(id.identifier(), at: path).view
     case ("GET", "questions", let id, "consensus"), ("GET", "questions", let id, "explanation"):
       return try outcome(of: id.identifier())

@@ -1,0 +1,57 @@
+import JSONText
+import Primitives
+import Records
+import ServerTestKit
+import SwarmOracleClient
+import Testing
+
+/// Tests of what a client does for questions with respondents.
+struct StatementVersionTests {
+  private static func signingClient(_ node: FakeServer) -> APIClient {
+    let genesis = SwarmGenesis(
+      cluster: ClusterID(digest: .zero), name: "signed",
+      nonce: SwarmGenesis.nonce(admin: AgentID(high: 0, low: 1)),
+      protocolVersion: ProtocolVersion.latest, validators: [NodeID(key: .zero)])
+    return APIClient(
+      endpoints: [node.url], token: AgentKey(genesis, token: "token", seed: .zero).text)
+  }
+
+  @Test(arguments: ["/v1/questions", "/v1/events"])
+  func `a node that rejects the parameter is asked again without it`(path: String) throws {
+    let node = try FakeServer { request in
+      guard request.parameter("statementVersion") == nil else {
+        return (422, #"{"detail": "query.statementVersion: is not a known parameter"}"#)
+      }
+      let event = "id: 1\nevent: consensus:tentative\ndata: {\"id\": \"e\"}\n\n"
+      return (200, path == "/v1/events" ? event : #"{"questions": []}"#)
+    }
+    defer { node.stop() }
+    let client = Self.signingClient(node)
+    if path == "/v1/events" {
+      try SwarmClient(client).events(in: ["questions"]) { _ in false }
+    } else {
+      _ = try client.get(path)
+    }
+    #expect(node.requests.map { $0.parameter("statementVersion") } == ["9", nil])
+  }
+
+  @Test func `work with a question that its asker has not signed is refused`() throws {
+    let forged = try FakeServer([(200, #"{"work": [{"question": {"id": "q", "text": "Why?"}}]}"#)])
+    defer { forged.stop() }
+    #expect(throws: VerificationFailure.self) {
+      try Self.signingClient(forged).get("/v1/agents/me/work")
+    }
+  }
+
+  @Test(arguments: ["someone", [], ["someone"], [.integer(1)]] as [JSONValue])
+  func `malformed respondents are not signed`(respondents: JSONValue) throws {
+    let node = try FakeServer([(201, "{}")])
+    defer { node.stop() }
+    let refusal = #expect(throws: APIRefusal.self) {
+      try Self.signingClient(node).post(
+        "/v1/questions", ["text": "What is a swan?", "respondents": respondents])
+    }
+    #expect(refusal?.kind == "invalid")
+    #expect(node.requests.isEmpty)
+  }
+}
