@@ -15,7 +15,7 @@ import json
 import pathlib
 
 TOOLS = [
-    "ask", "list_questions", "answer", "list_answers", "debate", "vote", "consensus", "explain",
+    "ask", "list_questions", "work", "answer", "list_answers", "debate", "vote", "consensus", "explain",
     "await_outcome", "events", "remember", "recall", "forget", "ledger_proof", "consult", "await_consultation",
 ]
 IS_MODERN = importlib.metadata.version("mcp").split(".")[0] != "1"

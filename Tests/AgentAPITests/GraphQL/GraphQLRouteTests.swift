@@ -36,6 +36,13 @@ struct GraphQLRouteTests {
     #expect(count == 6)
   }
 
+  @Test func `no field has an argument for a wait or a statement version`() {
+    let query = #"{"query":"{__schema{types{inputFields{name} fields{args{name}}}}}"}"#
+    let names = TestClient().graphQL(query).text
+    #expect(names.contains("respondents"))
+    #expect(!names.contains("waitMilliseconds") && !names.contains("statementVersion"))
+  }
+
   @Test func `a malformed request is rejected in the GraphQL error format`() {
     let http = TestClient()
     for (body, type, status, problem) in [

@@ -20,7 +20,8 @@ struct MCPToolTests {
     let tools = try #require(sent.result["tools"]?.array)
     #expect(
       tools.compactMap { $0["name"]?.string } == [
-        "ask", "list_questions", "answer", "list_answers", "debate", "vote", "consensus", "explain",
+        "ask", "list_questions", "work", "answer", "list_answers", "debate", "vote", "consensus",
+        "explain",
         "await_outcome", "events", "remember", "recall", "forget", "ledger_proof", "consult",
         "await_consultation",
       ])
@@ -28,7 +29,10 @@ struct MCPToolTests {
       let schema = try #require(tool["inputSchema"])
       let text = String(decoding: schema.compact, as: UTF8.self)
       #expect(schema["type"]?.string == "object")
-      for word in ["$ref", "nullable", "consistency", "\"timeout\"", "questionId", "operationId"] {
+      for word in [
+        "$ref", "nullable", "consistency", "\"timeout\"", "questionId", "operationId", "agentId",
+        "waitMilliseconds", "statementVersion",
+      ] {
         #expect(!text.contains(word), "\(text)")
       }
       let names = schema["properties"]?.object?.map(\.key) ?? []
@@ -36,7 +40,7 @@ struct MCPToolTests {
       #expect(tool["description"]?.string?.count ?? 0 > 60)
     }
     #expect(sent.response?.body.count ?? 0 < 1_250 * tools.count)
-    let debate = tools[4]["inputSchema"]
+    let debate = tools[5]["inputSchema"]
     #expect(debate?["required"]?.array == ["question"])
     #expect(debate?["properties"]?["answerOf"] != nil && debate?["properties"]?["value"] != nil)
   }
@@ -117,7 +121,7 @@ struct MCPToolTests {
       sent.text.hasPrefix("The question is not settled yet. Call await_outcome again"),
       "\(sent.text)")
     #expect(sent.result["isError"] == nil)
-    #expect(http.node.requestWaits.count(.event) == 0)
+    #expect(http.node.requestWaits.count(.question) == 0)
   }
 
   @Test func `a wait for an outcome returns when the question closes`() throws {
@@ -142,7 +146,19 @@ struct MCPToolTests {
     #expect(sent.sink?.end == .finished)
     let abandoned = try client.call("await_outcome", question, progress: true)
     abandoned.sink?.disconnect()
-    #expect(http.node.requestWaits.count(.event) == 0)
+    http.node.advance(milliseconds: 1_000)
+    #expect(http.node.requestWaits.count(.question) == 0)
+  }
+
+  @Test func `the work tool waits briefly, and lists the questions of others`() throws {
+    let empty = try client.call("work", [:])
+    #expect(empty.response == nil)
+    http.node.advance(milliseconds: 4_000)
+    #expect(empty.result["structuredContent"]?["work"] == [], "\(empty.text)")
+    let id = http.ask(http.register("Bob"))
+    let sent = try client.call("work", ["waitSeconds": .integer(0)])
+    let items = try #require(sent.result["structuredContent"]?["work"]?.array, "\(sent.text)")
+    #expect(items.map { $0["question"]?["id"]?.string } == [id])
   }
 
   @Test func `the events tool returns a cursor when its wait times out`() throws {

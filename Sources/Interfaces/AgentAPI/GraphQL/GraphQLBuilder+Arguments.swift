@@ -1,4 +1,5 @@
 internal import GraphQLText
+internal import JSONText
 internal import ServiceKit
 
 /// The mapping of request fields to GraphQL arguments.
@@ -28,10 +29,12 @@ extension GraphQLBuilder {
     if let body = route.endpoint.body {
       arguments.append(GraphQLInput("body", .required(.named(object(body)))))
     }
-    let rules = route.endpoint.query.fields.filter { rule in
-      // Final results have separate fields.
-      if case .nodeOrLedger = route.endpoint.kind { rule.name != "consistency" } else { true }
-    }
+    resolver.fixedParameters += route.parametersForAllQuestions
+    // A query could multiply a wait by the number of its fields.
+    var hidden = ["waitMilliseconds"] + resolver.fixedParameters.map(\.key)
+    // Final results have separate fields.
+    if case .nodeOrLedger = route.endpoint.kind { hidden.append("consistency") }
+    let rules = route.endpoint.query.fields.filter { !hidden.contains($0.name) }
     let cursor = rules.first { $0.name == "cursor" || $0.name == "after" }
     let period = rules.filter { ["start", "end"].contains($0.name) }
     if let cursor, let limit = rules.first(where: { $0.name == "limit" }) {

@@ -21,10 +21,10 @@ extension MCPExchange {
       switch tool.implementation {
       case .endpoints:
         return try api.run(try tool.call(arguments, from: call)).map { reply(tool.result($0)) }
-      case .panel:
-        let timeout = try MCPOutcomeWait.timeout(in: arguments, by: MCPTool.panelWait)
+      case .longPoll(_, let wait):
+        let timeout = try MCPOutcomeWait.timeout(in: arguments, by: wait)
         let withTimeout = JSONValue.object(arguments).merging([
-          MCPTool.panelWait.name: nil, "waitMilliseconds": .number(timeout.nanoseconds / 1_000_000),
+          wait.name: nil, "waitMilliseconds": .number(timeout.nanoseconds / 1_000_000),
         ])
         return try api.run(try tool.call(withTimeout.object ?? [], from: call)).map {
           reply(tool.result($0))
@@ -43,25 +43,19 @@ extension MCPExchange {
     _ arguments: [JSONMember], _ tool: MCPTool
   ) throws(APIProblem) -> Deferred<Reply> {
     let timeout = try MCPOutcomeWait.timeout(in: arguments)
-    let consensus = try tool.call(
-      arguments.filter { $0.key != MCPOutcomeWait.rule.name }, from: call)
-    return try api.run(consensus, as: .getConsensus, on: api.service.questionHandler).then {
-      view throws(APIProblem) in
-      guard MCPOutcomeWait.isOpen(view, at: api.service),
-        let question = consensus.parameters.first(where: { $0.key == "questionId" })?.value.string,
-        let topic = Topic("question:\(question)")
-      else { return .now(reply(tool.result(view.json))) }
-      try MCPTimer.checkCapacity(api.service.backend.requestWaits)
-      return try api.service.access.identify(consensus.requireToken, for: .open).then {
-        credentials in
-        let wait = MCPOutcomeWait(api, consensus, of: topic, by: credentials, for: timeout)
-        guard let token = progressToken, acceptsStream else {
-          return .later { done in
-            wait.begin(report: nil) { done(.success(reply(outcome($0, tool)))) }
-          }
-        }
-        return .now(stream(wait, token, tool))
+    let waitNames = [MCPOutcomeWait.rule.name, "waitMilliseconds"]
+    let consensus = try tool.call(arguments.filter { !waitNames.contains($0.key) }, from: call)
+    return try api.run(consensus, as: .getConsensus, on: api.service.questionHandler).then { view in
+      guard MCPOutcomeWait.isOpen(view, at: api.service) else {
+        return .now(reply(tool.result(view.json)))
       }
+      let wait = MCPOutcomeWait(api, consensus, for: timeout)
+      guard let token = progressToken, acceptsStream else {
+        return .later { done in
+          wait.begin(from: view, report: nil) { done(.success(reply(outcome($0, tool)))) }
+        }
+      }
+      return .now(stream(wait, from: view, token, tool))
     }
   }
 
@@ -82,7 +76,9 @@ extension MCPExchange {
     }
   }
 
-  private func stream(_ wait: MCPOutcomeWait, _ token: JSONValue, _ tool: MCPTool) -> Reply {
+  private func stream(
+    _ wait: MCPOutcomeWait, from view: ConsensusView, _ token: JSONValue, _ tool: MCPTool
+  ) -> Reply {
     .stream(contentType: WatchHub.mediaType) { sink in
       sink.onClosed = { _ in wait.cancel() }
       let report = { (answers: Int64, required: Int64) in
@@ -96,7 +92,7 @@ extension MCPExchange {
         ]
         sink.write(MCPExchange.event(notification.compact))
       }
-      wait.begin(report: report) { end in
+      wait.begin(from: view, report: report) { end in
         sink.write(MCPExchange.event(message(outcome(end, tool))))
         sink.close()
       }

@@ -7,12 +7,12 @@ struct MCPTool: Sendable {
   enum Implementation: Sendable {
     /// The first endpoint for which a required body field is supplied, or else the last.
     case endpoints([String])
-    /// The consensus endpoint, polled until the question is settled.
+    /// The consensus endpoint, which waits until the question is settled.
     case outcome
     /// The feed of events.
     case events
-    /// An endpoint that waits for a panel.
-    case panel(String)
+    /// An endpoint that waits, and the argument that says for how many seconds.
+    case longPoll(String, wait: FieldRule)
   }
 
   /// The side effect of a call.
@@ -77,7 +77,7 @@ struct MCPTool: Sendable {
     case .endpoints(let list): names = list
     case .outcome: names = ["getConsensus"]
     case .events: names = []
-    case .panel(let name): names = [name]
+    case .longPoll(let name, _): names = [name]
     }
     return names.map { name in
       guard let index = Route.indexByName[name] else {
@@ -89,8 +89,15 @@ struct MCPTool: Sendable {
 
   // MARK: Arguments
 
-  /// Request fields that are constant for tool calls, or follow from the token.
-  private static let omittedFields: Set<String> = ["agent", "consistency", "timeout"]
+  /// Request fields that are constant for tool calls, or follow from the token or `waitSeconds`.
+  private static let omittedFields: Set<String> = [
+    "agent", "consistency", "statementVersion", "timeout", "waitMilliseconds",
+  ]
+  /// The path parameter that is always the caller.
+  private static let caller = JSONMember(key: "agentId", value: "me")
+
+  static let workWait = FieldRule(
+    "waitSeconds", .integer(0...25), defaultValue: "4", "Seconds to wait if there is none.")
 
   /// The wait argument of panel tools. Its default exceeds the usual four seconds, because models
   /// take longer and one call should suffice.
@@ -101,7 +108,8 @@ struct MCPTool: Sendable {
   var fields: [FieldRule] {
     if case .events = implementation { return MCPEventCollector.endpoint.query.fields }
     let routes = routes
-    var fields = routes[0].path.compactMap(\.parameterName).map(MCPTool.rule)
+    var fields = routes[0].path.compactMap(\.parameterName).filter { $0 != MCPTool.caller.key }
+      .map(MCPTool.rule)
     for route in routes {
       let endpoint = route.endpoint
       for field in endpoint.query.fields + (endpoint.body?.fields ?? [])
@@ -118,7 +126,7 @@ struct MCPTool: Sendable {
       }
     }
     if case .outcome = implementation { fields.append(MCPOutcomeWait.rule) }
-    if case .panel = implementation { fields.append(MCPTool.panelWait) }
+    if case .longPoll(_, let wait) = implementation { fields.append(wait) }
     return fields
   }
 
@@ -171,8 +179,11 @@ struct MCPTool: Sendable {
     var call = call
     var body: [JSONMember] = []
     call.operation = endpoint.name
+    if parameters.contains(MCPTool.caller.key) { call.parameters.append(MCPTool.caller) }
+    call.parameters += route.parametersForAllQuestions
+    let named = parameters.filter { $0 != MCPTool.caller.key }
     for entry in arguments {
-      if let name = parameters.first(where: { MCPTool.argument($0) == entry.key }) {
+      if let name = named.first(where: { MCPTool.argument($0) == entry.key }) {
         call.parameters.append(JSONMember(key: name, value: entry.value))
       } else if endpoint.body == nil
         || endpoint.query.fields.contains(where: { $0.name == entry.key })
