@@ -1,6 +1,7 @@
-internal import Platform
+internal import Configuration
 internal import HTTPClient
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// The `agent` commands.
@@ -121,6 +122,7 @@ enum AgentCommands {
       .value("reward", "NUMBER", "reward shared by correct answers, paid from the asker's account"),
       .value("forfeit", "FRACTION", "fraction of its stake that a wrong answer loses (default: 0)"),
       .value("close-after-answers", "N", "close the question once it has N answers"),
+      .value("respondents", "AGENTS", "the only agents that may answer, separated by commas"),
       .flag("limit-newcomers", "limit the total weight of agents without a track record"),
       .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
       .value("seconds", "N", "time until the deadline (default: 3600)"),
@@ -178,6 +180,10 @@ enum AgentCommands {
         value: .number(try arguments.integer("seconds", in: 1...31_622_400, default: 3_600))),
     ]
     let client = try APIOptions.authorized(arguments)
+    let respondents = try respondents(arguments, client)
+    if !respondents.isEmpty {
+      body.append(JSONMember(key: "respondents", value: .strings(respondents)))
+    }
     let key = arguments.value("idempotency-key") ?? APIClient.freshKey()
     let question: JSONValue
     do {
@@ -299,6 +305,18 @@ enum AgentCommands {
       (error as? HTTPClientError)?.reason == .cannotConnect && client.takeRetryCounts().unknown == 0
     guard !isRefused, !isUnsent else { return try Files.remove(tokenPath) }
     console.error("the agent may have been registered anyway; if so, its token is in \(tokenPath)")
+  }
+
+  /// Returns the IDs of the agents that `--respondents` names.
+  private static func respondents(_ arguments: ArgumentList, _ client: APIClient) throws -> [String]
+  {
+    let names = arguments.values("respondents").flatMap {
+      $0.split(separator: ",", omittingEmptySubsequences: false).map { String($0).trimmed }
+    }
+    guard !names.contains("") else {
+      throw UsageError("--respondents has an empty entry: expected agents, separated by commas")
+    }
+    return try names.map { try client.agentID(String($0)) }
   }
 
   /// Parses a numeric option without rounding it.
