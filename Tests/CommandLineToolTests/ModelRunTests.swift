@@ -27,11 +27,9 @@ import Testing
         known.withLock { $0[token ?? ""] = name }
       }
       guard let name = known.withLock({ $0[token ?? ""] }) else { return (401, "{}") }
-      if request.method == "GET", request.path.contains("/questions") {
-        let id = "for-" + name.filter(\.isLetter) + name.filter(\.isNumber)
-        return (200, #"{"questions": [{"id": "\#(id)", "text": "Who is asked?"}]}"#)
-      }
-      return (200, #"{"id": "id of \#(name)"}"#)
+      let item = FakeWork.Item("for-" + name.filter(\.isLetter) + name.filter(\.isNumber))
+      return FakeWork.response(to: request, agent: "id of \(name)", [item])
+        ?? (200, #"{"id": "id of \#(name)"}"#)
     }
   }
 

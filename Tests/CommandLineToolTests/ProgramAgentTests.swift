@@ -8,20 +8,15 @@ import Synchronization
 import Testing
 
 @Suite struct ProgramAgentTests {
-  /// Starts a fake node with two pages of questions and an endpoint for answers.
+  /// Starts a fake node with three questions and an endpoint for answers.
   private static func server(
     refusing refusals: [String: (Int, String)] = [:]
   ) throws -> FakeServer {
     try FakeServer { request in
-      if request.method == "GET" {
-        return request.path.contains("cursor=")
-          ? (200, #"{"questions": [{"id": "q3", "text": "third"}]}"#)
-          : (
-            200,
-            #"{"questions": [{"id": "q1", "text": "first"}, {"id": "q2", "text": "second"}],"#
-              + #" "next": "abc"}"#
-          )
+      let items = [("q1", "first"), ("q2", "second"), ("q3", "third")].map {
+        FakeWork.Item($0, text: $1)
       }
+      if let response = FakeWork.response(to: request, items) { return response }
       let question = request.path.split(separator: "/")[2]
       return refusals[String(question)] ?? (201, "{}")
     }
@@ -45,13 +40,11 @@ import Testing
     var answered: [String] = []
     var settings = Self.settings(server, script)
     settings.concurrency = 2
-    settings.client.consistency = "quorum"
     var agent = ProgramAgent(settings) { event in
       if case .answered(let question, let value) = event { answered.append("\(question)=\(value)") }
     }
     #expect(try agent.runOnce() == 3)
     #expect(answered.sorted() == ["q1=x", "q2=two", "q3=x"])
-    #expect(try agent.runOnce() == 0)
     let posts = server.requests.filter { $0.method == "POST" }
     #expect(
       posts.map(\.path).sorted()
@@ -92,7 +85,6 @@ import Testing
     }
     #expect(try agent.runOnce() == 2)
     #expect(refused == ["q1: it is closed"])
-    #expect(try agent.runOnce() == 0)
   }
 
   @Test func `exits when its token is rejected`() throws {
@@ -107,7 +99,7 @@ import Testing
   @Test func `retries after a server error`() throws {
     let attempts = Mutex(0)
     let server = try FakeServer { request in
-      if request.method == "GET" { return (200, #"{"questions": [{"id": "q1"}]}"#) }
+      if let response = FakeWork.response(to: request, [FakeWork.Item("q1")]) { return response }
       return attempts.withLock {
         $0 += 1
         return $0 == 1 ? (503, #"{"detail": "busy"}"#) : (201, "{}")
@@ -139,7 +131,7 @@ import Testing
     #expect(try agent.runOnce() == 3)
   }
 
-  @Test func `fetches only unanswered questions, and reports unknown fields once`() throws {
+  @Test func `reports unknown fields once`() throws {
     let server = try Self.server()
     defer { server.stop() }
     var fields: [String] = []
@@ -148,8 +140,20 @@ import Testing
     }
     #expect(try agent.runOnce() == 3)
     #expect(fields == ["model"])
-    let gets = server.requests.filter { $0.method == "GET" }
-    #expect(gets.allSatisfy { $0.path.contains("phase=OPEN&unansweredBy=me") })
+  }
+
+  @Test func `votes for its own answer in a debate, without running its program`() throws {
+    let server = try FakeServer { request in
+      FakeWork.response(to: request, [FakeWork.Item("q1", round: 2)]) ?? (201, "{}")
+    }
+    defer { server.stop() }
+    var eventCount = 0
+    var agent = ProgramAgent(Self.settings(server, "exit 1")) { _ in eventCount += 1 }
+    #expect(try agent.runOnce() == 0)
+    #expect(eventCount == 0)
+    let posts = server.requests.filter { $0.method == "POST" }
+    #expect(posts.map(\.path) == ["/v1/questions/q1/votes?consistency=quorum"])
+    #expect(posts.map(\.body) == [#"{"answerOf":"a1","round":2}"#])
   }
 
   @Test func `exits immediately when its program cannot be started`() throws {

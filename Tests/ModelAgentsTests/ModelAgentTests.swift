@@ -17,8 +17,7 @@ final class FakeNode: Sendable {
       return "\(request.path.split(separator: "/")[2])=\(value ?? "")"
     }
   }
-  /// The requested paths, excluding polls for questions.
-  var paths: [String] { server.requests.map(\.path).filter { !$0.contains("phase=") } }
+  var paths: [String] { server.requests.map(\.path) }
   var url: String { server.url }
 
   /// Starts the server. Unless `isKnown`, the agent must register first.
@@ -31,11 +30,8 @@ final class FakeNode: Sendable {
         return (201, #"{"id": "a1"}"#)
       }
       guard known.withLock({ $0 }) else { return (401, #"{"detail": "unknown token"}"#) }
-      if request.path == "/v1/agents/me" { return (200, #"{"id": "a1"}"#) }
-      if request.method == "GET" {
-        let texts = open.withLock { $0 }.map { #"{"id": "\#($0)", "text": "What is \#($0)?"}"# }
-        return (200, #"{"questions": [\#(texts.joined(separator: ","))]}"#)
-      }
+      let items = open.withLock { $0 }.map { FakeWork.Item($0, text: "What is \($0)?") }
+      if let response = FakeWork.response(to: request, items) { return response }
       let question = request.path.split(separator: "/")[2]
       open.withLock { open in open.removeAll { $0 == question } }
       return (201, "{}")
@@ -74,7 +70,7 @@ final class EventLog: Sendable {
 }
 
 @Suite struct ModelAgentTests {
-  private static let answer = chat(#"{"answer": "x"}"#)
+  fileprivate static let answer = chat(#"{"answer": "x"}"#)
 
   private static func agent(
     _ node: String, _ model: String, _ events: EventLog,
@@ -163,9 +159,7 @@ final class EventLog: Sendable {
     let attempts = Mutex(0)
     let server = try FakeServer([(200, Self.answer)])
     let node = try FakeServer { request in
-      guard request.method == "POST" else {
-        return (200, #"{"questions": [{"id": "q", "text": "?"}]}"#)
-      }
+      if let response = FakeWork.response(to: request, [FakeWork.Item("q")]) { return response }
       return attempts.withLock { attempts in
         attempts += 1
         return attempts < 3 ? (503, #"{"detail": "busy"}"#) : (201, "{}")
@@ -181,6 +175,38 @@ final class EventLog: Sendable {
     #expect(server.requests.count == 1)
   }
 
+  /// A debate round, and the lists to which the agent posts in it.
+  struct Debate: Sendable {
+    var rival = "y"
+    var revisions = "[]"
+    var reply = ModelAgentTests.answer
+    let lists: [String]
+  }
+
+  @Test(arguments: [
+    Debate(lists: ["revisions", "votes"]), Debate(rival: "x", lists: ["votes"]),
+    Debate(revisions: #"[{"agent": "a1", "value": "y"}]"#, lists: ["votes"]),
+    Debate(reply: chat("I'm sorry, but I can't."), lists: ["votes"]),
+  ]) func `ends a debate round with a vote for its own answer`(debate: Debate) throws {
+    let node = try FakeServer { request in
+      if let response = FakeWork.response(to: request, [FakeWork.Item("q", round: 1)]) {
+        return response
+      }
+      guard request.method == "GET" else { return (201, "{}") }
+      let answers = [("a1", "x"), ("a2", debate.rival)].map {
+        #"{"agent": "\#($0)", "value": "\#($1)", "counted": true}"#
+      }
+      let rounds = #"[{"round": 1, "revisions": \#(debate.revisions)}]"#
+      return (200, #"{"answers": [\#(answers.joined(separator: ","))], "rounds": \#(rounds)}"#)
+    }
+    let server = try FakeServer([(200, debate.reply)])
+    defer { for stop in [node.stop, server.stop] { stop() } }
+    try Self.agent(node.url, server.url, EventLog()).run(isOnce: true)
+    let posts = node.requests.filter { $0.method == "POST" }
+    #expect(posts.map(\.path) == debate.lists.map { "/v1/questions/q/\($0)?consistency=quorum" })
+    #expect(posts.last?.body == #"{"answerOf":"a1","round":1}"#)
+  }
+
   @Test func `registers itself if the node does not know it`() throws {
     let node = try FakeNode("q1", isKnown: false)
     let server = try FakeServer([(200, Self.answer)])
@@ -190,7 +216,7 @@ final class EventLog: Sendable {
       $0.registration = AgentRegistration("small", "Asks a model.", "answer")
     }.run(isOnce: true)
     #expect(events.all == ["registered a1", "q1=x"])
-    #expect(node.paths.prefix(2) == ["/v1/agents/me", "/v1/agents/register?consistency=local"])
+    #expect(node.paths.prefix(2) == ["/v1/agents/me", "/v1/agents/register?consistency=quorum"])
     // An agent without registration settings does not register itself.
     let other = try FakeNode("q1", isKnown: false)
     defer { other.stop() }

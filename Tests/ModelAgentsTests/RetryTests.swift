@@ -118,7 +118,7 @@ struct AgendaTests {
   private static func agenda(_ questions: [AskedQuestion]) -> QuestionQueue {
     var agenda = QuestionQueue(
       ModelRetryPolicy(delayMilliseconds: 100, delayMillisecondsMax: 800), seed: 1)
-    agenda.update(questions, at: 0, wall: 1_000)
+    for question in questions { agenda.add(question, at: 0, wall: 1_000) }
     return agenda
   }
 
@@ -193,11 +193,12 @@ struct AgendaTests {
     #expect(!willRetry)
   }
 
-  @Test func `unlisted questions are dropped, and those in flight are not asked twice`() {
-    var agenda = Self.agenda([Self.question("a"), Self.question("b")])
-    let first = Self.next(1, of: &agenda, at: 0)
-    agenda.update([Self.question("a"), Self.question("c")], at: 0, wall: 1_000)
-    let next = Self.next(2, of: &agenda, at: 0)
-    #expect(first == ["a"] && next == ["c", nil])
+  @Test func `a question that backs off or has expired leaves room for another`() throws {
+    var agenda = Self.agenda([Self.question("a", ends: 2_000), Self.question("b")])
+    #expect(agenda.busyCount(at: 0) == 2)
+    _ = try Self.fail(&agenda, busy, at: 0)
+    #expect(agenda.busyCount(at: 0) == 1 && agenda.count == 2)
+    let expired = agenda.removeExpired(at: 1_000)
+    #expect(expired.map(\.question.id) == ["a"] && agenda.count == 1)
   }
 }

@@ -1,5 +1,6 @@
-internal import Platform
+internal import Configuration
 internal import Glibc
+internal import Platform
 internal import ProgramKit
 
 /// The `agent run` command, a front end to `ProgramAgent` and `ModelAgent`.
@@ -14,7 +15,8 @@ enum AgentRun {
       its answer to standard output: plain text, or {"value": …} with optional content,
       reasoning and confidence, which may be in a Markdown fence. A run that exits with
       a nonzero status, times out or writes too much yields no answer. --exec consumes
-      the rest of the command line, so put it last.
+      the rest of the command line, so put it last. In a debate, the agent votes for its
+      own answer. Processes with the same token share the questions.
 
       With --openai-url, queries LLMs at any server that implements POST
       /v1/chat/completions, such as llama.cpp, Ollama, vLLM, LM Studio or OpenAI. Each
@@ -61,14 +63,17 @@ enum AgentRun {
   }
 
   private static let common: [Option] = [
-    APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, AgentCommands.consistencyOption,
+    APIOptions.api, APIOptions.tokenFile, APIOptions.caFile,
+    .value(
+      "consistency", "LEVEL", choices: ["local", "quorum", "final"],
+      "consistency level: local, quorum (default) or final"),
     .flag("once", "answer the open questions, then exit"),
     .value("concurrency", "N", "concurrent runs or requests per agent (default: 1)"),
     .value(
       "timeout", "MILLISECONDS", "limit per run or request (default: 30000; LLMs: 120000)"),
     .value(
       "output-limit", "BYTES", "maximum size of an answer (default: 65536; LLMs: 1048576)"),
-    .value("poll", "MILLISECONDS", "polling interval for questions (default: 1000)"),
+    .value("poll", "MILLISECONDS", "interval of retries and of polls (default: 1000)"),
     .value(
       "category", "WORD", choices: ["factual", "predictive", "analytical", "creative"],
       "only questions of this category"),
@@ -78,17 +83,28 @@ enum AgentRun {
   static func clientSettings(
     _ arguments: ArgumentList, token: String, tokenFile: String?, _ console: Console
   ) throws -> QuestionClient.Settings {
-    if AgentKey.isKey(token), let tokenFile {
-      try AgentSigner.of(AgentKey(text: token)).keepJournal(in: tokenFile + ".pending")
+    if AgentKey.isKey(token) {
+      guard let keyFile = tokenFile ?? contextFile(arguments) else {
+        throw UsageError(
+          "pass the key with --signing-key FILE: its signed answers are kept next to that file, so"
+            + " that it never signs two for one question")
+      }
+      try AgentSigner.of(AgentKey(text: token)).keepJournal(in: keyFile + ".pending")
     }
     var clientSettings = QuestionClient.Settings(
       endpoints: try APIOptions.endpoints(arguments), token: token)
-    clientSettings.consistency = arguments.value("consistency") ?? "local"
+    if let level = arguments.value("consistency") { clientSettings.consistency = level }
     clientSettings.authorityFile = try APIOptions.trustedAuthority(arguments)
     clientSettings.category = arguments.value("category")
     clientSettings.positions = APIOptions.positions(arguments, tokenFile: tokenFile)
     clientSettings.onFailover = { console.error("\($0)") }
     return clientSettings
+  }
+
+  /// The token file of the saved context, unless the environment overrides it.
+  private static func contextFile(_ arguments: ArgumentList) -> String? {
+    let variable = Environment.value("SWARMORACLE_TOKEN")?.trimmed ?? ""
+    return variable.isEmpty ? arguments.context?.tokenFile : nil
   }
 
   static func concurrency(_ arguments: ArgumentList, default fallback: Int = 1) throws -> Int {
@@ -125,24 +141,36 @@ enum AgentRun {
     settings.pollMilliseconds = try poll(arguments)
     do {
       try ProcessLaunch.check(program)
-      return try run(settings, isOnce: arguments.has("once"), console)
+      return try arguments.has("once") ? runOnce(settings, console) : run(settings, console)
     } catch let fault as ProgramFault {
       console.error("\(ThisProgram.name) agent run: the program \(fault)")
       return ExitStatus.failure
     }
   }
 
-  private static func run(
-    _ settings: ProgramAgent.Settings, isOnce: Bool, _ console: Console
-  ) throws -> Int32 {
+  /// Runs until a signal arrives, then releases the agent's share of the work and dies of it.
+  private static func run(_ settings: ProgramAgent.Settings, _ console: Console) throws -> Int32 {
+    var signals = SignalWaiter()
+    signals.begin(hangUp: false)
+    let isStopped = Monitor(false)
+    let (result, signal) = signals.during {
+      var agent = ProgramAgent(
+        settings, report: { console.error(describe($0)) }, isCancelled: { isStopped.value })
+      try agent.run { isStopped.value }
+    } stop: {
+      isStopped.update { $0 = true }
+    }
+    if let signal { SignalWaiter.terminate(by: signal) }
+    try result.get()
+    return ExitStatus.success
+  }
+
+  private static func runOnce(_ settings: ProgramAgent.Settings, _ console: Console) throws -> Int32
+  {
     var failures = 0
     var agent = ProgramAgent(settings) { event in
       console.error(describe(event))
       if case .failed = event { failures += 1 }
-    }
-    guard isOnce else {
-      try agent.run { false }
-      return ExitStatus.success
     }
     let accepted = try agent.runOnce()
     console.error("\(accepted) answers accepted, \(failures) runs failed")

@@ -5,14 +5,14 @@ package import ProgramKit
 /// An agent that runs a program once per open question and submits its output as the answer.
 ///
 /// ```
-/// GET /v1/questions?phase=OPEN&unansweredBy=me ─► question JSON ─► PROGRAM's standard input
+///                       GET /v1/agents/me/work ─► question JSON ─► PROGRAM's standard input
 ///                                                                          │ standard output
 ///               POST /v1/questions/{id}/answers ◄─ text or {"value": …} ◄──┘
 /// ```
 ///
 /// A program that fails, hangs or writes too much yields no answer; the agent continues with the
 /// other questions, and retries that one after a restart. A program that cannot be started stops
-/// the agent.
+/// the agent. Programs do not debate: in each round, the agent votes for its own answer.
 package struct ProgramAgent {
   /// The configuration of a program agent.
   package struct Settings: Sendable {
@@ -26,7 +26,7 @@ package struct ProgramAgent {
     package var concurrency = 1
     /// Whether the swarm's autoscaler sets that number.
     package var isPool = false
-    /// The polling interval for questions.
+    /// The pause after an error, and the interval of what must be polled.
     package var pollMilliseconds = 1_000
 
     package init(_ client: QuestionClient.Settings, program: [String]) {
@@ -51,75 +51,114 @@ package struct ProgramAgent {
 
   /// The maximum number of unknown field names reported.
   private static let ignoredFieldsMax = 100
+  /// The longest wait for a program, after which the agent looks for new work.
+  private static let waitMilliseconds = 20
+  /// The longest wait for work, after which the agent looks whether it should stop.
+  private static let idleWaitMilliseconds = 200
 
   private let settings: Settings
   private let client: QuestionClient
   private let poolSize: PoolSize?
   private let report: (Event) -> Void
   private var ignoredFields: Set<String> = []
+  /// The writes that no node has taken yet: an answer, or else a vote.
+  private var unsent: [(item: WorkItem, answer: ProgramAnswer?)] = []
+  private var acceptedCount = 0
 
-  package init(_ settings: Settings, report: @escaping (Event) -> Void) {
+  /// Writes in flight abort when `isCancelled` returns true.
+  package init(
+    _ settings: Settings, report: @escaping (Event) -> Void,
+    isCancelled: (@Sendable () -> Bool)? = nil
+  ) {
     self.settings = settings
     self.report = report
-    client = QuestionClient(settings.client)
+    client = QuestionClient(settings.client, isCancelled: isCancelled)
     poolSize = settings.isPool ? PoolSize(settings.client) : nil
   }
 
-  /// Polls for questions and answers them until `shouldStop` returns true.
+  /// Answers questions until `shouldStop` returns true.
   ///
   /// Throws only if the program cannot be started or the node rejects the token.
   package mutating func run(until shouldStop: () -> Bool) throws {
+    try run(isOnce: false, until: shouldStop)
+  }
+
+  /// Answers questions until none is left, and returns the number of accepted answers. Throws a
+  /// `ProgramFault` if the program cannot be started.
+  package mutating func runOnce() throws -> Int {
+    acceptedCount = 0
+    try run(isOnce: true) { false }
+    return acceptedCount
+  }
+
+  private mutating func run(isOnce: Bool, until shouldStop: () -> Bool) throws {
+    let feed = WorkFeed(
+      settings.client, pollMilliseconds: settings.pollMilliseconds, isOnce: isOnce)
+    defer { feed.stop() }
+    var runs = ProgramRuns<WorkItem>(program: settings.program, limits: settings.limits)
+    var retryTime = Int.min
     while !shouldStop() {
-      do {
-        _ = try runOnce(until: shouldStop)
-      } catch let refusal as APIRefusal where refusal.status == 401 || refusal.status == 403 {
-        throw refusal
-      } catch let fault as ProgramFault {
-        throw fault
-      } catch {
-        report(.unreachable("\(error)"))
-      }
-      if shouldStop() { return }
-      _ = poolSize?.update(unfinished: 0)
-      SystemClock.pause(milliseconds: settings.pollMilliseconds)
-    }
-  }
-
-  /// Answers every open question not yet handled, and returns the number of accepted answers.
-  /// Throws a `ProgramFault` if the program cannot be started.
-  package mutating func runOnce(until shouldStop: () -> Bool = { false }) throws -> Int {
-    var accepted = 0
-    try client.forEachPage { page in
-      accepted += try answer(page)
-      return !shouldStop()
-    }
-    return accepted
-  }
-
-  private mutating func answer(_ questions: [JSONValue]) throws -> Int {
-    let identifiers = questions.compactMap { $0["id"]?.string }
-    let inputs = questions.map { $0.compact + [UInt8(ascii: "\n")] }
-    let pool = ProgramPool(
-      program: settings.program, limits: settings.limits, concurrency: settings.concurrency)
-    var accepted = 0
-    try pool.run(inputs, resize: poolSize?.update) { index, result in
-      let question = identifiers[index]
-      do {
-        let output = try ProgramOutput(try result.get())
-        reportIgnored(fields: output.unknownFields)
-        if let reason = try client.submit(output.answer.body, to: question) {
-          report(.refused(question: question, reason: reason))
-        } else {
-          accepted += 1
-          report(.answered(question: question, value: output.answer.displayText))
+      if SystemClock.milliseconds >= retryTime {
+        do {
+          try send(feed)
+          if feed.isDrained, runs.count == 0 { return }
+          try start(&runs, from: feed)
+        } catch let refusal as APIRefusal where refusal.status == 401 || refusal.status == 403 {
+          throw refusal
+        } catch is Interruption {
+          return
+        } catch let error where !isOnce {
+          report(.unreachable("\(error)"))
+          retryTime = SystemClock.milliseconds + settings.pollMilliseconds
         }
-      } catch let fault as ProgramFault {
-        if case .notStarted = fault { throw fault }
-        report(.failed(question: question, fault))
       }
-      client.markHandled(question)
+      guard runs.count > 0 || SystemClock.milliseconds < retryTime else { continue }
+      for (item, result) in runs.advance(waitMilliseconds: Self.waitMilliseconds) {
+        try handle(result, of: item)
+      }
     }
-    return accepted
+  }
+
+  private mutating func start(_ runs: inout ProgramRuns<WorkItem>, from feed: WorkFeed) throws {
+    let concurrency = poolSize?.update(unfinished: runs.count) ?? settings.concurrency
+    let items = try feed.take(
+      upTo: max(concurrency - runs.count, 0),
+      waitMilliseconds: runs.count == 0 ? Self.idleWaitMilliseconds : 0)
+    for item in items {
+      if item.round == 0 {
+        runs.start(item, input: item.question.compact + [UInt8(ascii: "\n")])
+      } else {
+        unsent.append((item, nil))
+      }
+    }
+  }
+
+  private mutating func handle(_ result: Result<[UInt8], ProgramFault>, of item: WorkItem) throws {
+    do {
+      let output = try ProgramOutput(try result.get())
+      reportIgnored(fields: output.unknownFields)
+      unsent.append((item, output.answer))
+    } catch {
+      if case .notStarted = error { throw error }
+      report(.failed(question: item.questionID, error))
+    }
+  }
+
+  private mutating func send(_ feed: WorkFeed) throws {
+    while let (item, answer) = unsent.first {
+      if let answer { try submit(answer, to: item.questionID) } else { try client.endRound(item) }
+      unsent.removeFirst()
+      feed.finish(item)
+    }
+  }
+
+  private mutating func submit(_ answer: ProgramAnswer, to question: String) throws {
+    if let reason = try client.submit(answer.body, to: question) {
+      report(.refused(question: question, reason: reason))
+    } else {
+      acceptedCount += 1
+      report(.answered(question: question, value: answer.displayText))
+    }
   }
 
   private mutating func reportIgnored(fields: [String]) {

@@ -18,11 +18,11 @@ package struct AskedQuestion: Hashable, Sendable {
   package let deadlineMilliseconds: Int?
   /// The round that the agent is to take part in; `nil` for a first answer.
   var debate: DebateRound?
-  /// Whether it closes after a number of answers, and so may be waiting for this agent.
+  /// Whether it closes after certain answers, and so may be waiting for this agent.
   var countsAnswers = false
 
   /// The task id, which includes the round because a question recurs in every debate round.
-  var task: String { Self.task(id, round: debate?.number) }
+  var task: String { debate.map { "\(id)/\($0.number)" } ?? id }
 
   /// The format in which nodes parse the answers.
   var form: AnswerFormat {
@@ -33,8 +33,6 @@ package struct AskedQuestion: Hashable, Sendable {
       toleranceMillionths: min(UInt64(clamping: millionths), AnswerFormat.toleranceMax)
     ).lenient
   }
-
-  static func task(_ id: String, round: Int64?) -> String { round.map { "\(id)/\($0)" } ?? id }
 
   func key(of answer: String) -> String { form.text(of: answer) }
 
@@ -60,6 +58,6 @@ package struct AskedQuestion: Hashable, Sendable {
       type: json["type"]?.string, unit: json["unit"]?.string,
       tolerance: json["tolerance"].map { String(decoding: $0.compact, as: UTF8.self) },
       deadlineMilliseconds: end.flatMap(CalendarTime.milliseconds).map { Int($0) })
-    countsAnswers = json["closeAfterAnswers"] != nil
+    countsAnswers = json["closeAfterAnswers"] != nil || json["respondents"] != nil
   }
 }

@@ -64,8 +64,8 @@ struct DebateRound: Hashable, Sendable {
       question, on: .string(question.text), ownAnswer: ownAnswer.json, rivals: candidates)
   }
 
-  /// Returns the writes for a reply: its critique, if any, and its answer as a revision. A vote is
-  /// not used, because it tracks another agent's answer, which may be revised in the same round.
+  /// Returns the writes for a reply: its critique, if any, and its answer as a revision. It never
+  /// votes for a rival, whose answer may be revised in the same round.
   func writes(_ answer: ProgramAnswer, _ reply: ChatCompletion) -> [ModelAgent.Write] {
     let revision = ModelAgent.Write(
       list: "revisions", body: answer.body.merging(["round": .integer(number)]))

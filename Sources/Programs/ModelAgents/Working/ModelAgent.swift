@@ -18,9 +18,9 @@ package protocol RunnableAgent: Sendable {
 ///   └────────────── answers ◄─ ReplyReader ◄┘
 /// ```
 ///
-/// One thread communicates with the nodes, and `concurrency` worker threads wait for the model. A
-/// question whose reply cannot be parsed is reported, and retried when the agent restarts. An
-/// unavailable server is retried for as long as the questions are open.
+/// One thread writes to the nodes, a `WorkFeed` waits for work, and `concurrency` worker threads
+/// wait for the model. A question whose reply cannot be parsed is reported, and retried when the
+/// agent restarts. An unavailable server is retried for as long as the questions are open.
 package final class ModelAgent: RunnableAgent {
   /// The agent's identity and configuration.
   package struct Settings: Sendable {
@@ -36,7 +36,7 @@ package final class ModelAgent: RunnableAgent {
     package var breaker: ModelBreaker
     /// The maximum number of concurrent model requests.
     package var concurrency = 1
-    /// The interval between polls for questions.
+    /// The pause after an error, and the interval of what must be polled.
     package var pollMilliseconds = 1_000
     /// The retry policy for failed questions.
     package var retries = ModelRetryPolicy()
@@ -95,6 +95,8 @@ package final class ModelAgent: RunnableAgent {
   struct SharedState: Sendable {
     var jobs: [QuestionQueue.Item] = []
     var replies: [Reply] = []
+    /// Whether the feed of work has news.
+    var hasFeedChanged = false
     var isStopped = false
   }
 
@@ -129,7 +131,10 @@ package final class ModelAgent: RunnableAgent {
       stop()
       for thread in threads { thread.join() }
     }
-    var dispatcher = ModelDispatcher(settings, shared, report)
+    let feed = WorkFeed(settings.nodes, pollMilliseconds: settings.pollMilliseconds, isOnce: isOnce)
+    { [shared] in shared.update { $0.hasFeedChanged = true } }
+    defer { feed.stop() }
+    var dispatcher = ModelDispatcher(settings, feed, shared, report)
     do {
       if isOnce { try dispatcher.runOnce() } else { try dispatcher.run() }
     } catch is Interruption {

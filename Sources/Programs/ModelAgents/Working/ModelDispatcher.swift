@@ -4,11 +4,17 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// An agent's main loop, which polls the nodes for questions, dispatches them to workers and
-/// submits the answers.
+/// An agent's main loop, which dispatches its work to the worker threads and submits their answers.
 struct ModelDispatcher {
-  /// The target number of questions per poll, which is exceeded by at most one page.
-  private static let questionsPerPoll = 100
+  /// The writes that complete an item. In a debate, the agent's vote follows them.
+  private struct Completion {
+    let work: WorkItem
+    /// `nil` if the agent keeps its answer in a debate.
+    var submission: ModelAgent.Submission?
+  }
+
+  /// The maximum number of questions that wait for a retry.
+  private static let retriesMax = 100
   /// The longest wait for a reply before the queue is checked again.
   private static let waitMillisecondsMax = 60_000
 
@@ -16,20 +22,24 @@ struct ModelDispatcher {
   private let shared: Monitor<ModelAgent.SharedState>
   private let report: (ModelAgent.Event) -> Void
   private let nodes: QuestionClient
+  private let feed: WorkFeed
+  /// The items that were taken from the feed, and are not in the queue yet.
+  private var arrivals: [WorkItem] = []
   private var queue: QuestionQueue
-  /// Answers that no node has accepted yet.
-  private var answers: [(item: QuestionQueue.Item, submission: ModelAgent.Submission)] = []
+  /// The items in the queue, by task.
+  private var queuedWork: [String: WorkItem] = [:]
+  /// The writes that no node has taken yet.
+  private var unsent: [Completion] = []
   private var memory: AgentMemory
-  /// The debate rounds that were read and wait for the model.
-  private var debates: [AskedQuestion] = []
   private var isRegistered: Bool
   private var isDisconnected = false
 
   init(
-    _ settings: ModelAgent.Settings, _ shared: Monitor<ModelAgent.SharedState>,
+    _ settings: ModelAgent.Settings, _ feed: WorkFeed, _ shared: Monitor<ModelAgent.SharedState>,
     _ report: @escaping (ModelAgent.Event) -> Void
   ) {
     self.settings = settings
+    self.feed = feed
     self.shared = shared
     self.report = report
     nodes = QuestionClient(settings.nodes) { shared.read { $0.isStopped } }
@@ -44,39 +54,35 @@ struct ModelDispatcher {
 
   /// Answers questions until the agent is stopped.
   mutating func run() throws {
+    var retryTime = Int.min
     while !isStopped {
-      let nextPoll = SystemClock.milliseconds + settings.pollMilliseconds
-      try withNodes { dispatcher in
-        try dispatcher.register()
-        try dispatcher.send()
-        try dispatcher.poll()
+      if SystemClock.milliseconds >= retryTime {
+        try withNodes { dispatcher in
+          try dispatcher.register()
+          try dispatcher.exchange()
+          dispatcher.memory.learn(from: nil, dispatcher.report)
+        }
+        let hasFailed = isDisconnected || !isRegistered
+        if hasFailed { retryTime = SystemClock.milliseconds + settings.pollMilliseconds }
       }
-      while !isStopped, SystemClock.milliseconds < nextPoll {
-        step(until: nextPoll)
-        if !answers.isEmpty, !isDisconnected { try withNodes { try $0.send() } }
-      }
+      let now = SystemClock.milliseconds
+      step(until: now < retryTime ? retryTime : now + settings.pollMilliseconds)
     }
   }
 
-  /// Answers the currently open questions.
+  /// Answers questions until none is left.
   mutating func runOnce() throws {
     try register()
-    try pollDebates()
-    try nodes.forEachPage { page in
-      updateQueue(page)
-      while !isStopped,
-        queue.inFlightCount > 0 || queue.nextDue(at: SystemClock.milliseconds) != nil
-      {
-        step(until: .max)
-        try send()
-        if settings.breaker.isExhausted { throw WorkFailure("the model is unavailable") }
-      }
-      return !isStopped
+    while !isStopped {
+      try exchange()
+      if settings.breaker.isExhausted { throw WorkFailure("the model is unavailable") }
+      if feed.isDrained, queue.count == 0 { break }
+      step(until: .max)
     }
     memory.learn(from: nil, report)
   }
 
-  /// Runs requests against the nodes. A failure is reported once, and retried on the next poll.
+  /// Runs requests against the nodes. A failure is reported once, and retried after a pause.
   private mutating func withNodes(_ body: (inout ModelDispatcher) throws -> Void) throws {
     do {
       try body(&self)
@@ -102,68 +108,71 @@ struct ModelDispatcher {
     isRegistered = true
   }
 
-  private mutating func poll() throws {
-    var questions: [JSONValue] = []
-    try nodes.forEachPage { page in
-      questions += page
-      return questions.count < ModelDispatcher.questionsPerPoll
+  /// Submits what is finished, and takes as much work as the model has room for.
+  private mutating func exchange() throws {
+    try send()
+    for item in queue.removeExpired(at: SystemClock.milliseconds) {
+      queuedWork.removeValue(forKey: item.question.task).map(feed.finish)
     }
-    try pollDebates()
-    updateQueue(questions)
-    memory.learn(from: nil, report)
+    repeat {
+      while let work = arrivals.first {
+        try enqueue(work)
+        arrivals.removeFirst()
+      }
+      try send()
+      let idleCount = settings.concurrency - queue.busyCount(at: SystemClock.milliseconds)
+      let room = min(idleCount, settings.concurrency + Self.retriesMax - queue.count)
+      arrivals = try feed.take(upTo: max(room, 0))
+    } while !arrivals.isEmpty
   }
 
-  private mutating func pollDebates() throws {
-    var openDebates: [AskedQuestion] = []
-    for json in try nodes.debates() {
-      guard var question = AskedQuestion(json), let round = json["round"]?.integer else { continue }
-      let task = AskedQuestion.task(question.id, round: round)
-      if nodes.isHandled(task) { continue }
-      question.debate =
-        try debates.first { $0.task == task }?.debate
-        ?? DebateRound(
-          round, of: question,
-          for: try nodes.client.get("/v1/agents/me").id(of: "the agent lookup"),
-          nodes.client)
-      if question.debate == nil { nodes.markHandled(task) } else { openDebates.append(question) }
+  private mutating func enqueue(_ work: WorkItem) throws {
+    guard var question = AskedQuestion(work.question) else { return }
+    if work.round > 0 {
+      do {
+        question.debate = try DebateRound(work.round, of: question, for: work.agent, nodes.client)
+      } catch let refusal as APIRefusal where refusal.status == 404 || refusal.status == 410 {
+        // The question is gone, and must not block the other items.
+        return
+      }
+      guard question.debate != nil else { return unsent.append(Completion(work: work)) }
     }
-    debates = openDebates
+    queuedWork[question.task] = work
+    queue.add(question, at: SystemClock.milliseconds, wall: Int(SystemClock.wallMilliseconds))
   }
 
-  private mutating func updateQueue(_ questions: [JSONValue]) {
-    queue.update(
-      questions.compactMap { AskedQuestion($0) } + debates.filter { !nodes.isHandled($0.task) },
-      at: SystemClock.milliseconds,
-      wall: Int(SystemClock.wallMilliseconds))
-  }
-
-  /// Submits the pending answers.
   private mutating func send() throws {
-    while let (item, submission) = answers.first {
-      let question = item.question.id
-      let refusals = try submission.writes.map {
-        try nodes.submit($0.body, to: question, list: $0.list)
+    while let completion = unsent.first {
+      let question = completion.work.questionID
+      if let submission = completion.submission {
+        let refusals = try submission.writes.map {
+          try nodes.submit($0.body, to: question, list: $0.list)
+        }
+        if case let reason?? = refusals.last {
+          report(.refused(question: question, reason: reason))
+        } else {
+          report(.answered(question: question, submission.answer))
+        }
+        // A retry of the vote must not repeat these writes.
+        unsent[0].submission = nil
       }
-      if case let reason?? = refusals.last {
-        report(.refused(question: question, reason: reason))
-      } else {
-        report(.answered(question: question, submission.answer))
-      }
-      answers.removeFirst()
-      queue.finish(item)
-      nodes.markHandled(item.question.task)
+      if completion.work.round > 0 { try nodes.endRound(completion.work) }
+      unsent.removeFirst()
+      feed.finish(completion.work)
     }
   }
 
   // MARK: Model requests
 
-  /// Dispatches due questions, waits for replies until `deadline`, and handles them.
+  /// Dispatches due questions, waits for replies or work until `deadline`, and handles the replies.
   private mutating func step(until deadline: Int) {
     let now = SystemClock.milliseconds
     let wake = min(deadline, dispatch(at: now))
     let timeout = min(max(0, wake - now), ModelDispatcher.waitMillisecondsMax)
     let replies = shared.wait(nanoseconds: UInt64(timeout) * 1_000_000) { shared in
-      guard !shared.replies.isEmpty || shared.isStopped else { return nil as [ModelAgent.Reply]? }
+      let hasNews = !shared.replies.isEmpty || shared.hasFeedChanged || shared.isStopped
+      guard hasNews else { return nil as [ModelAgent.Reply]? }
+      shared.hasFeedChanged = false
       defer { shared.replies = [] }
       return shared.replies
     }
@@ -173,7 +182,7 @@ struct ModelDispatcher {
   /// Dispatches due questions to the workers, and returns the time at which more will be due.
   private mutating func dispatch(at now: Int) -> Int {
     // Backpressure: while answers wait for a node, new ones would only queue behind them.
-    while queue.inFlightCount < settings.concurrency, answers.isEmpty {
+    while queue.inFlightCount < settings.concurrency, unsent.isEmpty {
       guard let due = queue.nextDue(at: now) else { break }
       guard due <= now else { return due }
       if let retryTime = settings.breaker.admit(at: now) { return retryTime }
@@ -188,7 +197,8 @@ struct ModelDispatcher {
     switch reply.result {
     case .success(let answer):
       if case .recovered? = settings.breaker.record(nil, at: now) { report(.modelRecovered) }
-      answers.append((reply.item, answer))
+      queue.finish(reply.item)
+      unsent.append(Completion(work: dequeueWork(of: reply.item), submission: answer))
     case .failure(let fault):
       // A request that hit its question's deadline does not count against the model.
       let isLate = reply.item.isExpired(at: now)
@@ -200,13 +210,21 @@ struct ModelDispatcher {
       case nil: break
       }
       guard !queue.requeue(reply.item, after: fault, at: now) else { return }
-      if fault == .noAnswer, reply.item.question.countsAnswers, reply.item.question.debate == nil {
+      let work = dequeueWork(of: reply.item)
+      if work.round > 0 {
+        unsent.append(Completion(work: work))
+      } else if fault == .noAnswer, reply.item.question.countsAnswers {
         // Only an optimization: without it, the question waits for its deadline.
-        _ = try? nodes.submit(["pass": .bool(true)], to: reply.item.question.id, list: "answers")
+        _ = try? nodes.submit(["pass": .bool(true)], to: work.questionID, list: "answers")
       }
-      nodes.markHandled(reply.item.question.task)
-
-      report(.failed(question: reply.item.question.id, fault))
+      report(.failed(question: work.questionID, fault))
     }
+  }
+
+  private mutating func dequeueWork(of item: QuestionQueue.Item) -> WorkItem {
+    guard let work = queuedWork.removeValue(forKey: item.question.task) else {
+      preconditionFailure("\(item.question.task) was not queued")
+    }
+    return work
   }
 }

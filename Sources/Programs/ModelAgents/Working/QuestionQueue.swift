@@ -37,20 +37,25 @@ package struct QuestionQueue: Sendable {
   /// The number of questions dequeued but not yet finished.
   package var inFlightCount: Int { inFlight.count }
 
-  /// Updates the queue from the nodes' list of open questions, dropping unlisted ones.
-  ///
-  /// - Parameters:
-  ///   - questions: The open questions.
-  ///   - now: The current time.
-  ///   - wall: The same moment in milliseconds since 1970.
-  package mutating func update(_ questions: [AskedQuestion], at now: Int, wall: Int) {
-    queuedItems = questions.compactMap { question in
-      if inFlight.contains(where: { $0.question.task == question.task }) { return nil }
-      if let item = queuedItems.first(where: { $0.question.task == question.task }) { return item }
-      // If a listed question has expired by the local clock, the clocks differ: trust the node.
-      let deadline = question.deadlineMilliseconds.flatMap { $0 > wall ? now + $0 - wall : nil }
-      return Item(question: question, deadline: deadline, due: now)
-    }
+  /// The number of questions that are in flight or waiting.
+  package var count: Int { inFlight.count + queuedItems.count }
+
+  /// Returns the number of questions that are in flight or due.
+  package func busyCount(at now: Int) -> Int {
+    inFlight.count + queuedItems.count { $0.due <= now }
+  }
+
+  /// Adds a question. `wall` is the same moment as `now`, in milliseconds since 1970.
+  package mutating func add(_ question: AskedQuestion, at now: Int, wall: Int) {
+    // If a listed question has expired by the local clock, the clocks differ: trust the node.
+    let deadline = question.deadlineMilliseconds.flatMap { $0 > wall ? now + $0 - wall : nil }
+    queuedItems.append(Item(question: question, deadline: deadline, due: now))
+  }
+
+  /// Removes and returns the waiting questions whose deadline has passed.
+  package mutating func removeExpired(at now: Int) -> [Item] {
+    defer { queuedItems.removeAll { $0.isExpired(at: now) } }
+    return queuedItems.filter { $0.isExpired(at: now) }
   }
 
   /// Returns the time at which the next question is due, at least `now`; `nil` if none is waiting.

@@ -32,7 +32,7 @@ package enum ProgramFault: Error, Hashable, Sendable, CustomStringConvertible {
 /// One run of a program: bytes in, bytes out, within limits.
 ///
 /// The program runs in a process group of its own, which is killed as a whole when a limit is
-/// exceeded and when the run is abandoned. Driven by `ProgramPool`, on one thread.
+/// exceeded and when the run is abandoned. Driven by `ProgramRuns`, on one thread.
 final class ProgramRun {
   /// The write end of the program's stdin; -1 once all input is written.
   private(set) var input: Int32 = -1
@@ -205,43 +205,59 @@ package struct ProgramPool: Sendable {
   }
 
   /// Runs the program once per input, and passes each result to `onResult` with the input's index
-  /// as soon as it is available. If `onResult` throws, the remaining runs are killed. `resize`
-  /// receives the number of unfinished inputs at least once a second and returns the concurrency
-  /// limit; surplus runs finish.
+  /// as soon as it is available. If `onResult` throws, the remaining runs are killed.
   package func run(
-    _ inputs: [[UInt8]], resize: ((Int) -> Int)? = nil,
-    onResult: (Int, Result<[UInt8], ProgramFault>) throws -> Void
+    _ inputs: [[UInt8]], onResult: (Int, Result<[UInt8], ProgramFault>) throws -> Void
   ) rethrows {
-    // Writing to a closed pipe must return an error instead of killing this process.
-    signal(SIGPIPE, SIG_IGN)
-    var activeRuns: [(index: Int, run: ProgramRun)] = []
+    var runs = ProgramRuns<Int>(program: program, limits: limits)
     var next = 0
-    var exitPollInterval = 1
-    while next < inputs.count || !activeRuns.isEmpty {
-      let concurrency = resize?(activeRuns.count + inputs.count - next) ?? concurrency
-      while next < inputs.count && activeRuns.count < concurrency {
-        activeRuns.append((next, ProgramRun(program, input: inputs[next], limits: limits)))
+    while next < inputs.count || runs.count > 0 {
+      while next < inputs.count && runs.count < concurrency {
+        runs.start(next, input: inputs[next])
         next += 1
       }
-      for entry in activeRuns { entry.run.advance() }
-      let finishedRuns = activeRuns.filter { $0.run.result != nil }
-      activeRuns.removeAll { $0.run.result != nil }
-      for entry in finishedRuns {
-        guard let result = entry.run.result else { continue }
-        try onResult(entry.index, result)
-      }
-      if finishedRuns.isEmpty {
-        wait(activeRuns.map(\.run), exitPollInterval)
-        exitPollInterval = min(exitPollInterval * 2, 20)
-      } else {
-        exitPollInterval = 1
-      }
+      for (index, result) in runs.advance(waitMilliseconds: 1_000) { try onResult(index, result) }
     }
+  }
+}
+
+/// The unfinished runs of a program, each for a `Job`. Dropping them kills them.
+package struct ProgramRuns<Job> {
+  private let program: [String]
+  private let limits: ProgramLimits
+  private var active: [(job: Job, run: ProgramRun)] = []
+  private var exitPollInterval = 1
+
+  package init(program: [String], limits: ProgramLimits) {
+    self.program = program
+    self.limits = limits
+    // Writing to a closed pipe must return an error instead of killing this process.
+    signal(SIGPIPE, SIG_IGN)
+  }
+
+  package var count: Int { active.count }
+
+  /// Starts a run.
+  package mutating func start(_ job: Job, input: [UInt8]) {
+    active.append((job, ProgramRun(program, input: input, limits: limits)))
+  }
+
+  /// Removes and returns the runs that have finished. If none has, waits for any progress.
+  package mutating func advance(waitMilliseconds: Int)
+    -> [(job: Job, result: Result<[UInt8], ProgramFault>)]
+  {
+    for entry in active { entry.run.advance() }
+    let finished = active.compactMap { job, run in run.result.map { (job: job, result: $0) } }
+    active.removeAll { $0.run.result != nil }
+    if finished.isEmpty { wait(milliseconds: waitMilliseconds) }
+    exitPollInterval = finished.isEmpty ? min(exitPollInterval * 2, 20) : 1
+    return finished
   }
 
   /// Waits for a stream or the next deadline. A process that has closed stdout is polled every few
   /// milliseconds until it exits.
-  private func wait(_ runs: [ProgramRun], _ exitPollInterval: Int) {
+  private func wait(milliseconds: Int) {
+    let runs = active.map(\.run)
     var descriptors: [pollfd] = []
     var deadline = Int.max
     for run in runs {
@@ -255,6 +271,6 @@ package struct ProgramPool: Sendable {
     }
     var timeout = max(0, deadline - SystemClock.milliseconds)
     if runs.contains(where: \.isExiting) { timeout = min(timeout, exitPollInterval) }
-    poll(&descriptors, nfds_t(descriptors.count), Int32(min(timeout, 1_000)))
+    poll(&descriptors, nfds_t(descriptors.count), Int32(min(timeout, milliseconds)))
   }
 }

@@ -1,9 +1,6 @@
 package import JSONText
 
-/// An agent's client for listing open questions and submitting answers.
-///
-/// The nodes track which questions are unanswered, so a restart repeats no answer. Questions that
-/// the agent handled without answering are tracked only in memory, and reappear after a restart.
+/// An agent's client for registering, and for submitting answers and debate messages.
 package final class QuestionClient {
   /// The agent's credentials and request options.
   package struct Settings: Sendable {
@@ -12,7 +9,7 @@ package final class QuestionClient {
     /// The agent's token.
     package var token: String
     /// The consistency level for answers.
-    package var consistency = "local"
+    package var consistency = "quorum"
     /// Only questions of this category, when it is set.
     package var category: String?
     /// The files that store the agent's position.
@@ -37,14 +34,9 @@ package final class QuestionClient {
     }
   }
 
-  /// The number of handled questions to retain; older ones can reappear.
-  private static let handledMax = 100_000
-
   private let settings: Settings
   /// The agent's client.
   package let client: APIClient
-  private var handledIDs: Set<String> = []
-  private var handledOrder: [String] = []
 
   /// Requests abort immediately when `isCancelled` returns true.
   package init(_ settings: Settings, isCancelled: (@Sendable () -> Bool)? = nil) {
@@ -77,25 +69,6 @@ package final class QuestionClient {
     }
   }
 
-  /// Passes each page of unhandled open questions to `body`, until none is left or `body` returns
-  /// false.
-  package func forEachPage(_ body: ([JSONValue]) throws -> Bool) throws {
-    try client.forEachPage(
-      of: "questions", at: "/v1/questions?phase=OPEN&unansweredBy=me" + category
-    ) { page in
-      try body(
-        page.filter { question in question["id"]?.string.map { !handledIDs.contains($0) } ?? false }
-      )
-    }
-  }
-
-  /// The newest 100 questions that are being debated.
-  package func debates() throws -> [JSONValue] {
-    try client.get("/v1/questions?phase=DEBATING&limit=100" + category)["questions"]?.array ?? []
-  }
-
-  private var category: String { settings.category.map { "&category=\($0)" } ?? "" }
-
   /// Posts to one of a question's lists. Returns the reason if the node rejects the write
   /// permanently, such as a duplicate or a closed question. Throws on retryable and authorization
   /// errors.
@@ -114,15 +87,15 @@ package final class QuestionClient {
     }
   }
 
-  /// Whether a question was marked as handled.
-  package func isHandled(_ question: String) -> Bool { handledIDs.contains(question) }
-
-  /// Marks a question as handled, so that later listings skip it.
-  package func markHandled(_ question: String) {
-    handledIDs.insert(question)
-    handledOrder.append(question)
-    guard handledOrder.count > 2 * QuestionClient.handledMax else { return }
-    for old in handledOrder.prefix(QuestionClient.handledMax) { handledIDs.remove(old) }
-    handledOrder.removeFirst(QuestionClient.handledMax)
+  /// Votes for the agent's own latest answer, which is its last word in a debate round. Throws like
+  /// `submit`. A rejection needs no report: the round has ended, or does not wait for this agent.
+  package func endRound(_ item: WorkItem) throws {
+    guard item.awaitsVote else { return }
+    let vote: JSONValue = ["answerOf": .string(item.agent), "round": .integer(item.round)]
+    do {
+      _ = try submit(vote, to: item.questionID, list: "votes")
+    } catch let refusal as APIRefusal where refusal.status == 403 {
+      // The agent is not among the question's respondents.
+    }
   }
 }
