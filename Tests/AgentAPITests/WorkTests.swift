@@ -157,6 +157,8 @@ struct WorkListTests {
     swarm.pass(milliseconds: 6_000)
     #expect(swarm.work(of: 1) == [named])
     #expect(swarm.http.get("/v1/agents/me/work", token: swarm.asker.token).json["work"] == [])
+    let own = swarm.http.get("/v1/agents/me/work?own=true", token: swarm.asker.token).json["work"]
+    #expect(own?.array?.map { $0["question"]?["id"]?.string } == [late])
   }
 
   @Test func `a full, closed or resolved question is no work`() {

@@ -45,13 +45,10 @@ struct WorkFeedTests {
     #expect(try Self.drain(node, atOnce: 100).map(\.task) == ids)
   }
 
-  @Test func `an agent that may ask also gets its own questions`() throws {
+  @Test func `an agent also gets its own questions`() throws {
     let node = try FakeServer { request in
-      if request.path == "/v1/agents/me" {
-        return (200, #"{"id": "a1", "capabilities": ["ask", "answer"]}"#)
-      }
-      return FakeWork.response(to: request, [FakeWork.Item("other")])
-        ?? Self.questions(request.parameter("asker") == "a1" ? ["own"] : [])
+      let own = request.parameter("own") == "true" ? [FakeWork.Item("own")] : []
+      return FakeWork.response(to: request, own + [FakeWork.Item("other")]) ?? (404, "{}")
     }
     defer { node.stop() }
     #expect(try Self.drain(node).map(\.task) == ["own", "other"])

@@ -21,6 +21,7 @@ private struct WorkRequest: Request {
   var limit = 20
   var waitMilliseconds: UInt64 = 0
   var categories: [String] = []
+  var includesOwn = false
   var except: String?
   var worker: String?
 
@@ -32,6 +33,9 @@ private struct WorkRequest: Request {
     Field(
       "categories", .choices(CategoryNames.all), \.categories,
       "Only questions in these categories. Repeat it, or separate them by commas."),
+    Field(
+      "own", .flag, \.includesOwn,
+      "Also lists the agent's own questions, which it otherwise owes only as a respondent."),
     Field(
       "except", .line(1...exceptionsMax * (WorkID.digits + 1)), \.except,
       "The IDs of up to \(exceptionsMax) items to leave out, separated by commas."),
@@ -121,6 +125,7 @@ extension QuestionHandler {
       let owed = questions.work(of: agent.agent, limit: request.limit) { work in
         let category = CategoryNames.name(of: work.category)
         let isInCategory = request.categories.isEmpty || request.categories.contains(category)
+        guard request.includesOwn || !work.isOwn else { return false }
         return isInCategory && !except.contains(WorkID(work)) && share.contains(work.question)
       }
       guard owed.isEmpty else { return try afterWait.list(of: owed) }

@@ -75,10 +75,8 @@ struct OpenQuestions {
       admittedAgents.isEmpty || admittedAgents.contains(agent)
     }
 
-    /// Whether it is work for an agent. An asker owes its own question only if it is named.
-    func isMeant(for agent: AgentID) -> Bool {
-      admittedAgents.isEmpty ? agent != asker : admittedAgents.contains(agent)
-    }
+    /// Whether an agent has asked it without naming itself.
+    func isOwn(of agent: AgentID) -> Bool { agent == asker && admittedAgents.isEmpty }
   }
 
   /// The questions that one agent may still owe an answer.
@@ -115,7 +113,7 @@ struct OpenQuestions {
     keys[entry.question] = entry.listKey
     entries[entry.listKey] = entry
     let agents = entry.admittedAgents.isEmpty ? Array(backlogs.keys) : entry.admittedAgents
-    for agent in agents where backlogs[agent] != nil && entry.isMeant(for: agent) {
+    for agent in agents where backlogs[agent] != nil {
       backlogs[agent]?.questions[entry.due] = ()
       backlogEntries += 1
     }
@@ -135,7 +133,7 @@ struct OpenQuestions {
       backlogs[agent]?.usedAt = milliseconds
       return known
     }
-    let due = entries.filter { $0.value.isMeant(for: agent) }.map(\.value.due).sorted()
+    let due = entries.filter { $0.value.admits(agent) }.map(\.value.due).sorted()
     let questions = ChunkedMap<DueKey, Void>(sorted: due.lazy.map { (key: $0, value: ()) })
     if backlogEntries + due.count > Self.backlogEntriesMax { dropBacklogs() }
     backlogs[agent] = Backlog(questions: questions, usedAt: milliseconds)

@@ -16,6 +16,8 @@ package struct OwedWork: Sendable {
   /// The deadline, in Unix milliseconds.
   package let ends: UInt64
   package let category: QuestionCategory
+  /// Whether it is the answer to a question that the agent has asked without naming itself.
+  package let isOwn: Bool
 }
 
 /// The questions in progress, from the index in memory. Call `indexOpenQuestions` first.
@@ -98,7 +100,8 @@ extension QuestionReader {
         continue
       }
       let item = OwedWork(
-        question: due.question, round: 0, ends: due.deadline, category: entry.category)
+        question: due.question, round: 0, ends: due.deadline, category: entry.category,
+        isOwn: entry.isOwn(of: agent))
       if isWanted(item), nodeAcceptsAnswers(to: entry) { owed.append(item) }
     }
     index.remove(done, fromBacklogOf: agent)
@@ -130,7 +133,8 @@ extension QuestionReader {
         !hasVoted(agent, on: question, in: lifecycle.round), let entry = index[question]
       else { return nil }
       return OwedWork(
-        question: question, round: lifecycle.round, ends: lifecycle.ends, category: entry.category)
+        question: question, round: lifecycle.round, ends: lifecycle.ends, category: entry.category,
+        isOwn: false)
     }
   }
 

@@ -92,7 +92,7 @@ extension QuestionReader {
     if let ledger = shared.finality, ledger.hasExecuted(entry.stamp), isSettled(id) { return }
     shared.openQuestions.insert(entry, at: backend.wallMilliseconds)
     let agents = entry.admittedAgents
-    wake(agents.isEmpty ? waitingAgents.filter(entry.isMeant) : agents)
+    wake(agents.isEmpty ? waitingAgents : agents)
   }
 
   /// Takes note of the events of executed blocks.

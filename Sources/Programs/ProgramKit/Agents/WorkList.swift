@@ -3,18 +3,15 @@ internal import Platform
 
 /// A reader of an agent's work that returns each item once.
 ///
-/// It reads `GET /v1/agents/me/work`, and polls the list of questions for what that cannot give:
-/// the agent's own questions, and everything if the node is of release 0.9 or if more items are
-/// unfinished than a request can leave out.
+/// It reads `GET /v1/agents/me/work`. It polls the list of questions instead if the node is of
+/// release 0.9, or if more items are unfinished than a request can leave out.
 struct WorkList {
   /// The agent that a token belongs to.
   struct Identity: ResponseDecodable {
     let id: String
-    let mayAsk: Bool
 
     init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       id = try decoder.field("id")
-      mayAsk = try decoder.field("capabilities", as: [String].self).contains("ask")
     }
   }
 
@@ -68,8 +65,7 @@ struct WorkList {
     var items = takePolled(limit: limit)
     nextRequest = nextPoll
     guard items.isEmpty, now >= pollsUntil else { return items }
-    let untilPoll = agent.mayAsk ? max(nextPoll - SystemClock.milliseconds, 0) : .max
-    let wait = waits ? min(untilPoll, Self.waitMillisecondsMax) : 0
+    let wait = waits ? Self.waitMillisecondsMax : 0
     // In case the node responds without waiting.
     nextRequest = min(nextPoll, now + wait)
     do {
@@ -109,7 +105,7 @@ struct WorkList {
   }
 
   private func page(size: Int, worker: String?, waitMilliseconds: Int) throws -> [ResponseDecoder] {
-    var path = "/v1/agents/me/work?limit=\(size)&waitMilliseconds=\(waitMilliseconds)"
+    var path = "/v1/agents/me/work?own=true&limit=\(size)&waitMilliseconds=\(waitMilliseconds)"
     if let category { path += "&categories=\(category)" }
     if let worker { path += "&worker=\(APIClient.escaped(worker))" }
     let ids = exceptions.values.map { APIClient.escaped($0.id) }.sorted()
@@ -121,31 +117,26 @@ struct WorkList {
 
   private mutating func poll(for agent: Identity) throws {
     let now = SystemClock.milliseconds
-    let open = "phase=OPEN&unansweredBy=me"
     if now < pollsUntil {
       polled = try questions("phase=DEBATING") { question in
         try WorkItem(
           question, round: question.field("round"), agent: agent.id, awaitsVote: nodeHasList)
       }
-      polled += try questions(open) { try WorkItem($0, round: 0, agent: agent.id) }
-    } else if agent.mayAsk {
-      polled = try questions("\(open)&asker=\(APIClient.escaped(agent.id))") { question in
-        // The node's list has those that name their asker as a respondent.
-        guard question.json["respondents"] == nil else { return nil }
-        return try WorkItem(question, round: 0, agent: agent.id)
+      polled += try questions("phase=OPEN&unansweredBy=me") {
+        try WorkItem($0, round: 0, agent: agent.id)
       }
     }
     nextPoll = now + pollMilliseconds
   }
 
   /// Returns about a page of new items from a list of questions.
-  private func questions(_ filter: String, item: (ResponseDecoder) throws -> WorkItem?) throws
+  private func questions(_ filter: String, item: (ResponseDecoder) throws -> WorkItem) throws
     -> [WorkItem]
   {
     let path = "/v1/questions?\(filter)" + (category.map { "&category=\($0)" } ?? "")
     var items: [WorkItem] = []
     try client.forEachPage(of: "questions", at: path) { page in
-      items += try page.compactMap { try item(ResponseDecoder($0, to: "GET \(path)")) }
+      items += try page.map { try item(ResponseDecoder($0, to: "GET \(path)")) }
         .filter { !wasReturned($0) }
       return items.count < Self.pageSizeMax
     }
