@@ -19,7 +19,7 @@ from .reads import Reads, Request, Steps, verified_question, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, compact, keyed, prose
 from .testimony import Testimony
-from .wire import Fields, blake, decode, encode, envelope, sha, subject_id
+from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, subject_id
 
 CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
 # No single node decides their errors, also where a success has no proof.
@@ -54,6 +54,8 @@ class SignedCall(Reads):
                 case ["questions"]:
                     page: Fields = yield self.request
                     return page | {"questions": [*map(verified_question, page["questions"])]}
+                case ["agents", _, "work"]:
+                    return self.work((yield self.request))
                 case ["questions", _]:
                     return (yield from self.question(subject, self.request.query))
                 case ["questions", _, "consensus" | "explanation"]:
@@ -153,7 +155,7 @@ class SignedCall(Reads):
     def _act(self, action: str, subject: UUID, body: Fields) -> Steps[Fields]:
         """Returns a statement about a question."""
         view = yield from self.failing_over(lambda: self.question(subject))
-        fields = decode(view["statement"], 32, 46) | {"agent": self.key.id}
+        fields = decode(view["statement"], *QUESTION_TAGS) | {"agent": self.key.id}
         if action == "answers":
             slot, tag = f"answer-{subject}", 28 if view["mode"] == "bft" else 25
             return statements.answer(body, fields) | {"tag": tag, "slot": slot, "salt": self._salt(slot)}
@@ -283,10 +285,10 @@ class SignedCall(Reads):
         if tag in (1, 57):
             row = yield from self.row("signer", agent)
             return row and (tag == 1 or row[2] == "1")
-        if tag in (46, 34):
+        if tag in (46, 47, 34):
             row = yield from self.row("question_state", subject)
             # A closed question has no window left, or is settled.
-            return row and (tag == 46 or row[4] == "0" or row[7] == "1")
+            return row and (tag != 34 or row[4] == "0" or row[7] == "1")
         if tag in (25, 28):
             row, commitment = (yield from self.row("answer", subject, agent)), blake("seal.v1", encode(fields))[:16]
             return row and (row[2] == commitment.hex() or row[3:5] == [fields["value"], fields["content"]])

@@ -15,7 +15,7 @@ from .key import Key
 from .proofs import FAULTS, require
 from .receipts import digest, proven_row, verdict_row
 from .testimony import Testimony
-from .wire import Fields, decode, encode, subject_id, task_context
+from .wire import QUESTION_TAGS, Fields, decode, encode, subject_id, task_context
 
 T = TypeVar("T")
 CATEGORIES = ["factual", "predictive", "analytical", "creative"]
@@ -56,7 +56,7 @@ def _draft(text: Fields) -> Fields:
 
 def verified_question(view: Fields) -> Fields:
     """Returns a question with the fields that its asker signed."""
-    posting = decode(view["statement"], 32, 46)
+    posting = decode(view["statement"], *QUESTION_TAGS)
     require(posting["id"] == subject_id(posting) == UUID(view["id"]).hex, "a question matches its ID")
     deadline = datetime(1970, 1, 1) + timedelta(milliseconds=min(posting["deadline"], 253_402_300_799_999))
     return view | {name: posting[name] for name in ("choices", "minimumAnswers", "rounds")} | {
@@ -65,6 +65,7 @@ def verified_question(view: Fields) -> Fields:
         "deadline": deadline.isoformat(timespec="milliseconds") + "Z", "unit": posting["unit"] or None,
         "tolerance": posting["tolerance"] / 1e6 or None, "reward": posting["reward"] / 1e6,
         "forfeit": posting["forfeit"] / 1e6,
+        "respondents": [str(UUID(agent)) for agent in posting.get("respondents", [])] or None,
     }
 
 
@@ -131,7 +132,7 @@ class Reads:
         raise errors.most_frequent() or VerificationFailure(f"no node gave a verifiable response: {fault}")
 
     def _suspect_withholding(self) -> None:
-        """Has the next call ask another node, since this one may be withholding a verdict."""
+        """Has the next call ask another node, since this one may be withholding a verdict or work."""
         self.nodes.preferred = (self.node + 1) % len(self.nodes.urls)
 
     def evidence(self, path: str, version: int | None = 2) -> Steps[Any]:
@@ -182,6 +183,13 @@ class Reads:
     def question(self, subject: UUID, query: Mapping[str, Any] | None = None) -> Steps[Fields]:
         view = yield Request("GET", f"/v1/questions/{subject}", query)
         return verified_question(view | {"id": str(subject)})
+
+    def work(self, page: Fields) -> Fields:
+        items = [item | {"question": verified_question(item["question"])} for item in page["work"]]
+        require(all(item["round"] in range(item["question"]["rounds"] + 1) for item in items), "the round exists")
+        if not items:
+            self._suspect_withholding()
+        return page | {"work": items}
 
     def outcome(self, view: Fields, subject: UUID) -> Steps[Fields]:
         if view.get("settled") is not True:

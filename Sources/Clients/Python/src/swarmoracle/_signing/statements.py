@@ -14,6 +14,7 @@ from .wire import Fields, blake
 RULES = ["vote", "rank", "synthesize", "adaptive"]
 PASSES = ["abstained", "failed", "budget"]
 PASS_FORM = {"type": 17, "unit": "", "tolerance": 0}
+RESPONDENTS_MAX = 256
 POLICY = [
     "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
     "fails", "draftUsage",
@@ -87,11 +88,18 @@ def question(body: Fields, now: int) -> Fields:
     if "deadline" in body:
         moment = datetime.fromisoformat(body["deadline"].replace("Z", "+00:00"))
         deadline = int(moment.timestamp()) * 1_000 + moment.microsecond // 1_000
+    respondents = sorted({UUID(agent).hex for agent in body.get("respondents", [])})
+    if "respondents" in body and not 1 <= len(respondents) <= RESPONDENTS_MAX:
+        raise ValueError(f"respondents must list 1 to {RESPONDENTS_MAX} agents")
+    if respondents and body.get("mode") == "dpor":
+        raise ValueError("respondents cannot be combined with the mode dpor")
+    minimum = min([body.get("minimumAnswers", 3), *(cap for cap in (limit, len(respondents)) if cap)])
     return {name: scaled(body, name) for name in ("tolerance", "reward", "forfeit")} | {
-        "tag": 46, "type": kind, "unit": prose(body, "unit"), "mode": code(body, "mode", MODES), "recurring": 0,
+        "tag": 47 if respondents else 46, "respondents": respondents,
+        "type": kind, "unit": prose(body, "unit"), "mode": code(body, "mode", MODES), "recurring": 0,
         "rounds": body.get("rounds", 0), "delegates": [], "closeAfterAnswers": limit, "text": prose(body, "text", 10),
         "limitNewcomers": body.get("limitNewcomers", False), "category": code(body, "category", CATEGORIES),
-        "deadline": deadline, "minimumAnswers": min(body.get("minimumAnswers", 3), limit or 10**6), "choices": choices,
+        "deadline": deadline, "minimumAnswers": minimum, "choices": choices,
     }
 
 

@@ -42,8 +42,10 @@ LAYOUTS = {
     44: f"{_STEP} action:16 wording:16",
     45: "id:16 agent:16 automatic:u8",
     46: f"{_TERMS} forfeit:var limitNewcomers:u8 {_QUESTION}",
+    47: f"{_TERMS} forfeit:var limitNewcomers:u8 respondents:*16 {_QUESTION}",
     57: "agent:16",
 }
+QUESTION_TAGS = 32, 46, 47
 
 
 def blake(tag: str, *parts: bytes) -> bytes:
