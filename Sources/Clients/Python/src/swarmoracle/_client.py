@@ -19,6 +19,7 @@ from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resourc
 from ._generated import RoomEvent, TentativeOutcome, WatchEvent
 from ._locks import AsyncLocks, Locks
 from ._model import Model
+from ._outcome import OutcomeWait
 from ._pools import CALLS_MAX, LoopPool, LoopPools
 from ._process import ProcessLocal
 from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, is_about_lease, waiting_seconds
@@ -28,12 +29,6 @@ if TYPE_CHECKING:
     from ._signing.call import SignedCall
 
 T = TypeVar("T")
-UNDECIDED = ("OPEN", "OPENING", "DEBATING")
-
-
-def _is_decided(outcome: TentativeOutcome) -> bool:
-    """Nodes of version 0.7 and earlier do not say whether a question is settled."""
-    return outcome.phase not in UNDECIDED and getattr(outcome, "settled", None) is not False
 NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout)
 UNSENDABLE = (httpx2.LocalProtocolError, httpx2.UnsupportedProtocol)
 
@@ -392,15 +387,18 @@ class SwarmOracle(_Client, Resources):
     def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it returns the tentative
         outcome instead, so check `settled` and `phase`."""
-        end, pause = time.monotonic() + float(timeout), 0.25
+        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
         while True:
-            left = max(end - time.monotonic(), 1.0)
-            outcome = self.questions.consensus(question_id, timeout=left)
-            left = end - time.monotonic()
-            if _is_decided(outcome) or left <= 0:
+            query, seconds = wait.request(time.monotonic())
+            try:
+                outcome = self.call(TentativeOutcome, "GET", wait.path, query=query, timeout=seconds)
+            except SwarmOracleError as error:
+                wait.failed(error)
+                continue
+            pause = wait.answered(outcome, time.monotonic())
+            if pause is None:
                 return outcome
-            self._closed.wait(min(pause, left))
-            pause = min(pause * 1.5, 2.0)
+            self._closed.wait(pause)
 
     def events(
         self,
@@ -613,15 +611,18 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     async def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it returns the tentative
         outcome instead, so check `settled` and `phase`."""
-        end, pause = time.monotonic() + float(timeout), 0.25
+        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
         while True:
-            left = max(end - time.monotonic(), 1.0)
-            outcome = await self.questions.consensus(question_id, timeout=left)
-            left = end - time.monotonic()
-            if _is_decided(outcome) or left <= 0:
+            query, seconds = wait.request(time.monotonic())
+            try:
+                outcome = await self.call(TentativeOutcome, "GET", wait.path, query=query, timeout=seconds)
+            except SwarmOracleError as error:
+                wait.failed(error)
+                continue
+            pause = wait.answered(outcome, time.monotonic())
+            if pause is None:
                 return outcome
-            await asyncio.sleep(min(pause, left))
-            pause = min(pause * 1.5, 2.0)
+            await asyncio.sleep(pause)
 
     def events(
         self,

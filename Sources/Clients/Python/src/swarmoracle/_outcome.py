@@ -1,0 +1,62 @@
+"""The requests of `outcome`. Nothing here sends, waits or reads a clock, so both clients share it."""
+
+from __future__ import annotations
+
+from ._errors import SwarmOracleError, Unreachable, rejects_parameter
+from ._generated import TentativeOutcome
+from ._model import part
+from ._retry import passes
+
+UNDECIDED = ("OPEN", "OPENING", "DEBATING")
+WAIT_SECONDS = 10.0
+"""The longest wait in one request. A node that hangs is noticed only after it."""
+SIGNED_WAIT_SECONDS = 5.0
+"""The longest wait of a signing client, which then asks another node: this one may withhold the verdict."""
+RESPONSE_SECONDS = 1.0
+"""The time that a node has to respond, even if the caller's timeout has passed."""
+FIRST_PAUSE = 0.25
+LONGEST_PAUSE = 2.0
+
+
+class OutcomeWait:
+    """Long polls for an outcome, or short ones with pauses at a node that does not wait."""
+
+    def __init__(self, question_id: str, is_signed: bool, now: float, timeout: float) -> None:
+        self.path = f"/v1/questions/{part(question_id)}/consensus"
+        self._is_signed = is_signed
+        self._end = now + float(timeout)
+        self._can_wait = True
+        self._wait_milliseconds = 0
+        self._sent_at = now
+        self._pause = FIRST_PAUSE
+
+    def request(self, now: float) -> tuple[dict[str, int], float]:
+        """Returns the query and the timeout of the next call."""
+        left = max(self._end - now, 0.0)
+        wait = min(left, WAIT_SECONDS)
+        if self._is_signed and left > RESPONSE_SECONDS:
+            # One node must not use up the time.
+            wait = min(left / 2, SIGNED_WAIT_SECONDS)
+        self._sent_at = now
+        self._wait_milliseconds = int(wait * 1_000) if self._can_wait else 0
+        if self._wait_milliseconds == 0:
+            return {}, max(left, RESPONSE_SECONDS)
+        return {"waitMilliseconds": self._wait_milliseconds}, max(left, wait + RESPONSE_SECONDS)
+
+    def answered(self, outcome: TentativeOutcome, now: float) -> float | None:
+        """Returns the seconds until the next call, or `None` if this outcome is the result."""
+        # Nodes of release 0.7 and earlier do not say whether a question is settled.
+        is_decided = outcome.phase not in UNDECIDED and outcome.raw.get("settled") is not False
+        if is_decided or now >= self._end:
+            return None
+        pause = self._sent_at + self._pause - now
+        self._pause = min(self._pause * 1.5, LONGEST_PAUSE)
+        return max(min(pause, self._end - now), 0.0)
+
+    def failed(self, error: SwarmOracleError) -> None:
+        """Raises the error, unless a call that does not wait may succeed."""
+        # After a failover the next node waits anew, which can outlast the call.
+        has_timed_out = isinstance(error, Unreachable) or passes(error)
+        if self._wait_milliseconds == 0 or not (has_timed_out or rejects_parameter(error, "waitMilliseconds")):
+            raise error
+        self._can_wait = False
