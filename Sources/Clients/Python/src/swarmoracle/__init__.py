@@ -15,10 +15,14 @@ from ._local import LocalCluster, local
 from ._locks import HeldLock
 from ._model import Event, Model
 from ._shards import shard
+from ._work import Assignment, Position, Reply
+from ._workers import AsyncWorker, Worker
 
 __all__ = [
+    "Assignment",
     "AsyncEventStream",
     "AsyncSwarmOracle",
+    "AsyncWorker",
     "ClientClosed",
     "Compacted",
     "Event",
@@ -28,10 +32,13 @@ __all__ = [
     "LocalCluster",
     "LockLost",
     "Model",
+    "Position",
+    "Reply",
     "SwarmOracle",
     "SwarmOracleError",
     "Unreachable",
     "VerificationFailure",
+    "Worker",
     "local",
     "shard",
 ]

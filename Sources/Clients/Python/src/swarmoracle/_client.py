@@ -9,7 +9,7 @@ import threading
 import time
 import weakref
 from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 import httpx2
 
@@ -23,7 +23,9 @@ from ._outcome import OutcomeWait
 from ._pools import CALLS_MAX, LoopPool, LoopPools
 from ._process import ProcessLocal
 from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, is_about_lease, waiting_seconds
+from ._serving import Function, Serving
 from ._survey import Surveyor
+from ._workers import AsyncWorker, Worker
 
 if TYPE_CHECKING:
     from ._signing.call import SignedCall
@@ -105,6 +107,27 @@ class _Client:
         addresses = [member["apiAddress"] for member in reply["members"] if member["role"]]
         self._nodes.follow(addresses, self._nodes.urls[self._nodes.preferred])
         return list(self._nodes.urls)
+
+    def _serving(
+        self,
+        function: Function,
+        concurrency: int,
+        categories: Sequence[str] | None,
+        journal: str | os.PathLike[str] | None,
+    ) -> Serving:
+        """Prepares a worker. It has its own client, which follows the majority whatever this one does."""
+        nodes, verify = self._nodes, self._options["verify"]
+        client = AsyncSwarmOracle(
+            nodes.urls, token="", timeout=self._timeout, verify=verify, swarm=nodes.swarm, prefer_quorum=True
+        )
+        client._nodes.continue_from(nodes)
+        if nodes.key is not None:
+            if journal is None:
+                raise ValueError("a signing key needs journal=FILE, the same file in all processes that use the key")
+            from ._signing.journal import Journal
+
+            client._nodes.journal = Journal(journal, nodes.key)
+        return Serving(client, function, concurrency, categories)
 
     def _signed(self, *request: Any) -> SignedCall | None:
         """Returns what a client with a signing key does for a call."""
@@ -242,6 +265,7 @@ class _Pool:
         self.closed = threading.Event()
         self.lock = threading.Lock()
         self.streams: weakref.WeakSet[Stop] = weakref.WeakSet()
+        self.workers: weakref.WeakSet[Worker] = weakref.WeakSet()
         if is_closed:
             self.closed.set()
 
@@ -400,6 +424,46 @@ class SwarmOracle(_Client, Resources):
                 return outcome
             self._closed.wait(pause)
 
+    @overload
+    def serve(
+        self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
+        journal: str | os.PathLike[str] | None = None, background: Literal[False] = False,
+    ) -> None: ...
+
+    @overload
+    def serve(
+        self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
+        journal: str | os.PathLike[str] | None = None, background: Literal[True],
+    ) -> Worker: ...
+
+    def serve(
+        self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
+        journal: str | os.PathLike[str] | None = None, background: bool = False,
+    ) -> Worker | None:
+        """Answers the agent's questions and debates with a function, until SIGINT or SIGTERM.
+
+        function: Takes an `Assignment`, and returns a value, a `Reply` or a dict of its fields, or `None` to pass.
+            It is called in other threads.
+        concurrency: The number of questions in progress, from 1 to 100.
+        categories: Only questions in these categories.
+        journal: Required with a signing key: the file of signed statements, which the key's processes must share.
+        background: Whether to return a `Worker` once it has started. It replaces this process's previous one for
+            the same agent and categories.
+        """
+        serving, pool = self._serving(function, concurrency, categories, journal), self._pool.get()
+        with pool.lock:
+            if self._closed.is_set():
+                raise ClientClosed("the client was closed")
+            worker = Worker(serving, background)
+            pool.workers.add(worker)
+        if not background:
+            worker._run_in_foreground()
+            return None
+        worker._started.wait()
+        if not worker.is_running:
+            worker.join()
+        return worker
+
     def events(
         self,
         *rooms: str,
@@ -425,12 +489,15 @@ class SwarmOracle(_Client, Resources):
         return EventStream(self._http, self._nodes, self._surveyor, following, stop, seconds, patience)
 
     def close(self) -> None:
-        """Cancels streams and pending retries, and closes all connections."""
+        """Cancels streams, workers and pending retries, and closes all connections."""
         pool = self._pool.get()
         with pool.lock:
             self._is_closed = True
             pool.closed.set()
             streams = list(pool.streams)
+            workers = list(pool.workers)
+        for worker in workers:
+            worker._abort()
         for stop in streams:
             stop.set()
         self._http.close()
@@ -478,6 +545,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
         self._is_closed = False
         self._pools = ProcessLocal(lambda: LoopPools(self._options))
+        self._workers: ProcessLocal[set[AsyncWorker]] = ProcessLocal(set)
 
     async def _connect(self) -> httpx2.AsyncClient | None:
         """Returns the running loop's connections, or `None` once the client is closed."""
@@ -624,6 +692,40 @@ class AsyncSwarmOracle(_Client, AsyncResources):
                 return outcome
             await asyncio.sleep(pause)
 
+    @overload
+    async def serve(
+        self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
+        journal: str | os.PathLike[str] | None = None, background: Literal[False] = False,
+    ) -> None: ...
+
+    @overload
+    async def serve(
+        self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
+        journal: str | os.PathLike[str] | None = None, background: Literal[True],
+    ) -> AsyncWorker: ...
+
+    async def serve(
+        self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
+        journal: str | os.PathLike[str] | None = None, background: bool = False,
+    ) -> AsyncWorker | None:
+        """Answers with a function; see `SwarmOracle.serve`. A coroutine function runs on this event loop, and a plain
+        one in threads. Cancellation stops it gracefully, and a second one at once."""
+        if self._is_closed:
+            raise ClientClosed("the client was closed")
+        serving = self._serving(function, concurrency, categories, journal)
+        worker = AsyncWorker(serving, asyncio.get_running_loop())
+        workers = self._workers.get()
+        workers.add(worker)
+        worker._task.add_done_callback(lambda _: workers.discard(worker))
+        if not background:
+            await worker._run_in_foreground()
+            return None
+        worker._run_in_background()
+        await serving.started.wait()
+        if not worker.is_running:
+            await worker.join()
+        return worker
+
     def events(
         self,
         *rooms: str,
@@ -646,8 +748,13 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         return AsyncEventStream(self._connect, self._nodes, self._surveyor, following, seconds, patience)
 
     async def aclose(self) -> None:
-        """Closes connections."""
+        """Cancels workers, and closes connections."""
         self._is_closed = True
+        workers = list(self._workers.get())
+        for worker in workers:
+            worker._abort()
+        if tasks := [worker._task for worker in workers if worker._loop is asyncio.get_running_loop()]:
+            await asyncio.wait(tasks)
         await self._pools.get().aclose()
 
     async def __aenter__(self) -> AsyncSwarmOracle:

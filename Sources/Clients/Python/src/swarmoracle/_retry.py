@@ -22,6 +22,7 @@ from ._process import ProcessLocal
 from ._values import plain, request_body, text_of
 
 if TYPE_CHECKING:
+    from ._signing.journal import Journal
     from ._signing.key import Key
 
 FIRST_PAUSE = 0.5
@@ -59,6 +60,8 @@ class Nodes:
         setting = os.environ.get("SWARMORACLE_PREFER_QUORUM", "").strip().lower()
         self.preference = Preference(prefers_quorum=setting not in ("0", "false"))
         self.key: Key | None = None
+        # Only a worker's client has one.
+        self.journal: Journal | None = None
         self.token = token
         self.preferred = 0
         # The shortest TTL of the leases that the client has seen.
@@ -94,10 +97,19 @@ class Nodes:
         # It verifies its chain instead, since the first node could lie.
         self.preference.pins_cluster = False
 
+    def continue_from(self, other: Nodes) -> None:
+        """Takes over the credentials, the node and the position of a client with the same URLs."""
+        self._token = other.token
+        self.key = other.key
+        self.given_count = other.given_count
+        self.preferred = other.preferred
+        self.position = other.position
+        self.preference.pins_cluster = other.preference.pins_cluster
+
     @property
     def may_be_signed(self) -> bool:
         """A custodial agent has no key, and cannot tell whether its swarm is signed. `main` never is."""
-        return self.swarm != "main"
+        return self.key is not None or self.swarm != "main"
 
     def scoped(self, path: str) -> str:
         """Returns a path within the client's swarm."""

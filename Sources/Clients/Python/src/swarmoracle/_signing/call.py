@@ -13,6 +13,7 @@ from .._errors import SwarmOracleError
 from .._retry import REGISTERED_KEYS, Nodes
 from .._values import request_body
 from . import statements
+from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
 from .reads import Reads, Request, Steps, verified_question, without
@@ -116,7 +117,10 @@ class SignedCall(Reads):
                 closer = None if self.key.id.startswith(self.key.nonce[8:]) else self.key.id
                 return (yield from self._send([{"tag": 34, "id": UUID(name).hex, "agent": closer}]))
             case ["questions", name, "answers" | "resolve" | "critiques" | "revisions" | "votes" as action]:
-                return (yield from self._send([(yield from self._act(action, UUID(name), self.body))]))
+                fields = yield from self._act(action, UUID(name), self.body)
+                if self.nodes.journal is not None:
+                    fields, self.body = self.nodes.journal.claim(fields, self.body)
+                return (yield from self._send([fields]))
             case ["panels", name]:
                 return (yield from self._define(name))
             case ["consultations"]:
@@ -157,7 +161,7 @@ class SignedCall(Reads):
         view = yield from self.failing_over(lambda: self.question(subject))
         fields = decode(view["statement"], *QUESTION_TAGS) | {"agent": self.key.id}
         if action == "answers":
-            slot, tag = f"answer-{subject}", 28 if view["mode"] == "bft" else 25
+            slot, tag = answer_slot(subject), 28 if view["mode"] == "bft" else 25
             return statements.answer(body, fields) | {"tag": tag, "slot": slot, "salt": self._salt(slot)}
         if action == "resolve":
             if body.get("correctAgents"):
@@ -166,7 +170,7 @@ class SignedCall(Reads):
             fields |= {"value": choice(fields, prose(body, "value", 0, 1_000))}
             return fields | {"tag": 33 if aliases else 26, "aliases": aliases, "slot": f"truth-{subject}"}
         number = body["round"] = int(body.get("round") or view.get("round") or 1)
-        fields |= {"round": number, "slot": f"{action}-{subject}-{number}"}
+        fields |= {"round": number, "slot": debate_slot(action, subject, number)}
         if action == "revisions":
             return statements.answer(body, fields) | {"tag": 30}
         target = fields["answerOf"] = UUID(body["answerOf"]).hex
@@ -247,7 +251,7 @@ class SignedCall(Reads):
     def _sign(self, fields: Fields) -> bytes:
         signed, slot = envelope(fields, fields.get("context", b""), self.key.chain, self.key.signer), fields.get("slot")
         if slot and self.key.remember(slot, sha(signed)) != sha(signed):
-            kind = CONFLICTS.get(slot.partition("-")[0], "already-submitted")
+            kind = CONFLICTS.get(slot.partition("-")[0], "already-said")
             raise SwarmOracleError.of(kind, f"this key has already signed a different statement for {slot}")
         return signed
 
@@ -278,6 +282,8 @@ class SignedCall(Reads):
             for fields, signed in zip(operations, envelopes, strict=True):
                 if "slot" in fields and errors.proves_malformed(signed):
                     self.key.forget(fields["slot"], sha(signed))
+                    if self.nodes.journal is not None:
+                        self.nodes.journal.release(fields)
             raise
 
     def _has_effect(self, fields: Fields) -> Steps[object]:

@@ -1,0 +1,339 @@
+"""`serve` and `outcome` against a fake node."""
+
+import asyncio
+import logging
+import queue
+import signal
+import subprocess
+import sys
+import threading
+import unittest
+from collections import defaultdict
+from unittest import mock
+from urllib.parse import parse_qsl, urlsplit
+
+import swarmoracle
+from fake_node import FakeNode, problem
+from swarmoracle import AsyncSwarmOracle, Reply, SwarmOracle, _outcome, _retry, _serving, _work
+
+SECONDS = 20
+FUTURE, PAST = "2999-01-01T00:00:00.000Z", "2000-01-01T00:00:00.000Z"
+
+
+def query_of(request):
+    return dict(parse_qsl(urlsplit(request["path"]).query))
+
+
+def item(question, round=0, ends=FUTURE):
+    return {"id": f"{question}{round}", "round": round, "endsAt": ends, "question": {"id": question, "text": question}}
+
+
+def unknown(parameter):
+    return problem("invalid", 422, errors=[{"field": f"query.{parameter}", "rule": "unknown"}])
+
+
+class WorkNode(FakeNode):
+    """Lists items until they are answered. `scripts` has the responses that precede success, by a path's last part."""
+
+    def __init__(self):
+        self.scripts = defaultdict(list)
+        self.posts = queue.Queue()
+        self.answers, self.rounds = [], []
+        self._items, self._changed, self._is_stopped = [], threading.Condition(), False
+        super().__init__(self._respond)
+
+    def add(self, *items):
+        with self._changed:
+            self._items += items
+            self._changed.notify_all()
+
+    def stop(self):
+        self._is_stopped = True
+        self.add()
+        super().stop()
+
+    def sent(self, method, part):
+        return [request for request in self.requests if request["method"] == method and part in request["path"]]
+
+    def _respond(self, request):
+        *_, subject, action = urlsplit(request["path"]).path.split("/")
+        is_post = request["method"] == "POST" and action in ("answers", "revisions", "votes")
+        if self.scripts[action] and (is_post or action != "answers"):
+            return self.scripts[action].pop(0)
+        if action == "work":
+            return 200, {"work": self._list(query_of(request))}
+        if is_post:
+            with self._changed:
+                self._items = [one for one in self._items if action == "revisions" or one["question"]["id"] != subject]
+            self.posts.put((action, request["body"]))
+        return 200, {"id": "self", "lease": 7, "token": 1, "answers": self.answers, "rounds": self.rounds}
+
+    def _list(self, query):
+        def owed():
+            return [one for one in self._items if one["id"] not in query.get("except", "").split(",")]
+
+        with self._changed:
+            self._changed.wait_for(lambda: owed() or self._is_stopped, int(query["waitMilliseconds"]) / 1_000)
+            return owed()[: int(query["limit"])]
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        for module in _work, _serving, _retry:
+            self.enterContext(mock.patch.object(module, "FIRST_PAUSE", 0.005))
+        self.enterContext(mock.patch.object(logging.root, "handlers", [logging.Handler(logging.CRITICAL)]))
+        self.node = self.enterContext(WorkNode())
+        self.swarm = self.enterContext(SwarmOracle(self.node.url, token="so_agent"))
+
+    def posted(self):
+        return self.node.posts.get(timeout=SECONDS)
+
+    def serve(self, *results, **options):
+        """Starts a worker whose function returns or raises the results in turn."""
+        function = mock.Mock(side_effect=results)
+        self.worker = self.swarm.serve(function, background=True, **options)
+        return function
+
+    def blocking(self):
+        """Returns a function, a queue of its calls, and the event that lets them return."""
+        calls, release = queue.Queue(), threading.Event()
+        self.addCleanup(release.set)
+        return lambda question: calls.put(question.id) or release.wait() and "late", calls, release
+
+
+class Answers(Case):
+    def test_a_result_is_a_value_a_full_answer_or_a_pass(self):
+        cases = [
+            (0, {"value": 0}), (False, {"value": False}), (None, {"pass": True}),
+            ({"value": "a", "stake": 1}, {"value": "a", "stake": 1}),
+            (Reply(content="It is so.", confidence=0.9), {"content": "It is so.", "confidence": 0.9}),
+        ]
+        function = self.serve(*(result for result, _ in cases), categories=["factual", "creative"])
+        for number, (_, body) in enumerate(cases):
+            self.node.add(item(f"q{number}"))
+            self.assertEqual(self.posted(), ("answers", body))
+        question = function.call_args.args[0]
+        self.assertEqual((question.text, question.round, question.answers), ("q4", 0, []))
+        self.assertEqual((question.own_answer, question.unit), (None, None))
+        self.assertEqual(query_of(self.node.sent("POST", "/answers")[0]), {"consistency": "quorum"})
+        poll = query_of(self.node.sent("GET", "/work")[0])
+        self.assertEqual(poll["categories"], "creative,factual")
+        self.assertRegex(poll["worker"], r"^workers/self/creative\+factual/\w+$")
+        self.assertEqual(len(self.node.sent("POST", "/locks/")), 1)
+
+    def test_a_failing_function_is_retried_and_then_passes(self):
+        with self.assertLogs("swarmoracle.worker") as logs:
+            self.serve(KeyError("first"), "a", OSError(), {"valeu": 1}, float("nan"), "unused")
+            self.node.add(item("q1"), item("q2"))
+            self.assertEqual([self.posted()[1], self.posted()[1]], [{"value": "a"}, {"pass": True}])
+        self.assertIn("KeyError: 'first'", logs.output[0])
+
+    def test_an_answer_that_the_node_rejects_counts_as_a_failure(self):
+        self.node.scripts["answers"] = [problem("invalid", 422)] * 3
+        function = self.serve("a", "b", "c", "unused")
+        self.node.add(item("q"))
+        self.assertEqual((self.posted()[1], function.call_count), ({"pass": True}, 3))
+
+    def test_a_node_error_causes_neither_a_pass_nor_another_call(self):
+        errors = problem("too-many-writes", 429), problem("no-finality", 503), problem("internal", 500), b""
+        self.node.scripts["answers"] = [*errors] * 2
+        self.node.scripts["work"] = [*errors]
+        function = self.serve("a", "unused")
+        self.node.add(item("q"))
+        self.assertEqual((self.posted()[1], function.call_count), ({"value": "a"}, 1))
+        self.assertEqual(len({post["headers"]["Idempotency-Key"] for post in self.node.sent("POST", "/answers")}), 1)
+
+    def test_an_item_that_is_listed_again_gets_the_same_answer_and_blocks_no_other(self):
+        self.node.scripts["answers"] = [problem("question-closed", 409), problem("too-many-writes", 429)]
+        self.enterContext(mock.patch.object(_work, "FIRST_PAUSE", 0.2))
+        function = self.serve("a", "b")
+        self.node.add(item("q1", ends=PAST), item("q2"))
+        self.assertCountEqual([self.posted()[1], self.posted()[1]], [{"value": "a"}, {"value": "b"}])
+        self.assertEqual(function.call_count, 2)
+        self.assertIn("q10", [query_of(poll).get("except") for poll in self.node.sent("GET", "/work")])
+
+    def test_a_refused_poll_raises(self):
+        for kind, status in ("unauthenticated", 401), ("forbidden", 403), ("not-found", 404):
+            self.node.scripts["work"] = [problem(kind, status)]
+            with self.assertRaises(swarmoracle.SwarmOracleError) as caught:
+                self.swarm.serve(print)
+            self.assertEqual(caught.exception.kind, kind)
+
+    def test_it_works_without_its_lock_and_takes_it_later(self):
+        granted = threading.Event()
+        self.node.scripts["leases"] = [problem("forbidden", 403)] * 3
+        with mock.patch.object(swarmoracle.HeldLock, "check", side_effect=granted.set):
+            self.serve("a")
+            self.node.add(item("q"))
+            self.assertEqual(self.posted()[1], {"value": "a"})
+            self.assertTrue(granted.wait(SECONDS))
+
+    def test_bad_arguments_are_rejected(self):
+        for concurrency in 0, 101, 1.5:
+            self.assertRaises(ValueError, self.swarm.serve, print, concurrency=concurrency)
+        self.assertRaises(TypeError, self.swarm.serve, "answer")
+
+
+class Debates(Case):
+    VOTE = "votes", {"answerOf": "self", "round": 2}
+
+    def setUp(self):
+        super().setUp()
+        self.node.answers = [
+            {"agent": "self", "value": "1", "counted": True},
+            {"agent": "other", "value": "2", "reasoning": "first", "counted": True},
+            {"agent": "late", "value": "3", "counted": False},
+        ]
+        revisions = [{"agent": "other", "value": "4", "reasoning": "second"}, {"agent": "self", "refused": True}]
+        self.node.rounds = [{"round": 1, "revisions": revisions}]
+
+    def test_an_unchanged_answer_or_a_pass_is_a_vote(self):
+        function = self.serve(1, None)
+        for name in "q1", "q2":
+            self.node.add(item(name, 2))
+            self.assertEqual(self.posted(), self.VOTE)
+        question = function.call_args.args[0]
+        self.assertEqual(question.answers, [swarmoracle.Position("4", reasoning="second", agent="other")])
+        self.assertEqual((question.round, question.own_answer.value), (2, "1"))
+
+    def test_a_changed_answer_is_a_revision_and_a_vote(self):
+        self.swarm.serve(lambda question: question.answers[0], background=True)
+        self.node.add(item("q", 2))
+        self.assertEqual(self.posted(), ("revisions", {"value": "4", "reasoning": "second", "round": 2}))
+        self.assertEqual(self.posted(), self.VOTE)
+
+    def test_after_a_revision_of_any_process_only_the_vote_is_left(self):
+        self.node.scripts["revisions"] = [problem("already-said", 409)]
+        function = self.serve("5")
+        self.node.add(item("q1", 2))
+        self.assertEqual(self.posted(), self.VOTE)
+        self.node.rounds.append({"round": 2, "revisions": [{"agent": "self", "value": "6"}]})
+        self.node.add(item("q2", 2))
+        self.assertEqual((self.posted(), function.call_count), (self.VOTE, 1))
+
+
+class Stopping(Case):
+    def test_a_stop_finishes_the_calls_in_progress_and_then_releases_the_lock(self):
+        function, calls, release = self.blocking()
+        self.node.add(item("q1"), item("q2"), item("q3"))
+        with self.swarm.serve(function, concurrency=2, background=True) as worker:
+            self.assertCountEqual([calls.get(timeout=SECONDS), calls.get(timeout=SECONDS)], ["q1", "q2"])
+            worker.stop()
+            self.assertRaises(TimeoutError, worker.join, 0)
+            release.set()
+        self.assertEqual((self.node.posts.qsize(), calls.qsize(), worker.is_running), (2, 0, False))
+        self.assertEqual(self.node.requests[-1]["method"], "DELETE")
+
+    def test_closing_the_client_abandons_them(self):
+        function, calls, _ = self.blocking()
+        worker = self.swarm.serve(function, background=True)
+        self.node.add(item("q"))
+        calls.get(timeout=SECONDS)
+        self.swarm.close()
+        self.assertEqual((worker.is_running, len(self.node.sent("DELETE", "/leases/7"))), (False, 1))
+
+    def test_a_background_worker_replaces_the_previous_one(self):
+        first = self.swarm.serve(print, background=True)
+        other = self.swarm.serve(print, categories=["creative"], background=True)
+        with SwarmOracle(self.node.url, token="so_agent") as again:
+            second = again.serve(print, background=True)
+            first.join(SECONDS)
+            self.assertTrue(second.is_running and other.is_running)
+
+    def test_a_function_can_exit(self):
+        self.node.add(item("q"))
+        self.assertRaises(SystemExit, self.swarm.serve, lambda _: sys.exit())
+        self.assertTrue(self.node.posts.empty())
+
+    def test_a_signal_stops_it_gracefully(self):
+        function = "lambda _: print(flush=True) or input()"
+        plain, awaited = f"SwarmOracle(url).serve({function})", f"asyncio.run(AsyncSwarmOracle(url).serve({function}))"
+        pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+        for program, number in (plain, signal.SIGINT), (plain, signal.SIGTERM), (awaited, signal.SIGTERM):
+            source = f"import asyncio; from swarmoracle import *; url = {self.node.url!r}; {program}"
+            self.node.add(item("q"))
+            with subprocess.Popen([sys.executable, "-c", source], **pipes) as child:
+                self.addCleanup(child.kill)
+                child.stdout.readline()
+                child.send_signal(number)
+                child.communicate(b"late\n", SECONDS)
+            self.assertEqual((child.returncode, self.posted()[1]), (0, {"value": "late"}))
+
+    def test_a_cancellation_stops_it_gracefully(self):
+        async def main():
+            called, release = asyncio.Event(), asyncio.Event()
+
+            async def function(_):
+                called.set()
+                return await release.wait()
+
+            async with AsyncSwarmOracle(self.node.url) as swarm:
+                task = asyncio.create_task(swarm.serve(function))
+                await called.wait()
+                task.cancel()
+                asyncio.get_running_loop().call_soon(release.set)
+                with self.assertRaises(asyncio.CancelledError):
+                    await task
+
+        self.node.add(item("q"))
+        asyncio.run(main())
+        self.assertEqual(self.node.posts.get_nowait()[1], {"value": True})
+        self.assertEqual(self.node.requests[-1]["method"], "DELETE")
+
+    def test_the_async_client_calls_a_plain_function_in_a_thread(self):
+        async def main():
+            async with AsyncSwarmOracle(self.node.url) as swarm:
+                async with await swarm.serve(lambda _: threading.current_thread().name, background=True):
+                    return await asyncio.to_thread(self.posted)
+
+        self.node.add(item("q"))
+        self.assertEqual(asyncio.run(main())[1], {"value": "swarmoracle-call"})
+
+
+class Backlogs(unittest.TestCase):
+    def test_polls_and_memory_are_bounded_however_many_items_fail(self):
+        backlog = _work.Backlog(2, is_signed=False)
+        for number in range(2 * _work.JOBS_MAX):
+            for _ in range(2):
+                [job] = backlog.take([item(f"q{number}")] * 2, 0)
+                backlog.finish(job, 0)
+        query = backlog.query(0)
+        self.assertEqual((query["limit"], len(query["except"].split(","))), (100, 200))
+        self.assertEqual(len(backlog._jobs), _work.JOBS_MAX)
+        self.assertNotIn("except", backlog.query(_work.LONGEST_PAUSE))
+
+
+class Compatibility(unittest.TestCase):
+    OPEN, SETTLED = (200, {"phase": "OPEN"}), (200, {"phase": "CONSENSUS", "settled": True})
+
+    def test_an_outcome_is_awaited_at_the_node(self):
+        with FakeNode(self.SETTLED) as node:
+            self.assertTrue(asyncio.run(AsyncSwarmOracle(node.url).outcome("q")).settled)
+            self.assertEqual([*map(query_of, node.requests)], [{"waitMilliseconds": "10000"}])
+
+    def test_a_node_that_cannot_wait_is_polled(self):
+        with FakeNode(unknown("waitMilliseconds"), self.OPEN, self.SETTLED) as node, SwarmOracle(node.url) as swarm:
+            self.assertTrue(swarm.outcome("q").settled)
+            self.assertEqual([bool(query_of(request)) for request in node.requests], [True, False, False])
+
+    def test_a_wait_that_outlasts_the_timeout_ends_with_the_tentative_outcome(self):
+        wait = _outcome.OutcomeWait("q", is_signed=False, now=0, timeout=5)
+        self.assertEqual(wait.request(0), ({"waitMilliseconds": 5_000}, 6))
+        wait.failed(swarmoracle.Unreachable())
+        self.assertEqual(wait.request(6), ({}, 1))
+        self.assertRaises(swarmoracle.Unreachable, wait.failed, swarmoracle.Unreachable())
+
+    def test_a_signing_client_leaves_time_for_another_node(self):
+        for timeout, milliseconds in (60, 5_000), (4, 2_000):
+            wait = _outcome.OutcomeWait("q", is_signed=True, now=0, timeout=timeout)
+            self.assertEqual(wait.request(0)[0], {"waitMilliseconds": milliseconds})
+
+    def test_lists_and_streams_name_their_statement_version_unless_the_node_rejects_it(self):
+        stream = [b"event: reset\ndata: {}\n\n"]
+        responses = unknown("statementVersion"), (200, {"questions": []}), unknown("statementVersion"), lambda _: stream
+        with FakeNode(*responses) as node, SwarmOracle(node.url, swarm="shared") as swarm:
+            self.assertEqual(list(swarm.questions.list()), [])
+            with swarm.events("questions") as events:
+                self.assertEqual(next(events).type, "reset")
+            versions = [query_of(request).get("statementVersion") for request in node.requests[:4]]
+            self.assertEqual(versions, ["9", None, "9", None])
