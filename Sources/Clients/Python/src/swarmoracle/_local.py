@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import atexit
+import hashlib
 import importlib.util
 import json
 import os
@@ -22,6 +23,8 @@ from ._process import ProcessLocal
 
 # These select another cluster.
 _IGNORED_VARIABLES = {f"SWARMORACLE_{name}" for name in ("API", "CONTEXT", "SIGNING_KEY", "SWARM", "TOKEN")}
+# By directory; `None` for the temporary one.
+_reusable: dict[Path | None, LocalCluster] = {}
 
 
 def local(
@@ -29,18 +32,28 @@ def local(
     *,
     directory: str | os.PathLike[str] | None = None,
     executable: str | os.PathLike[str] | None = None,
+    reuse: bool = False,
 ) -> LocalCluster:
     """Starts a cluster on free loopback ports, and returns it once it is ready.
 
     nodes: The number of nodes. Default: 4, of which one may fail, or the number in `directory`.
     directory: Keep the data here, and continue from it. Default: a temporary directory.
     executable: The server. Default: that of the package swarmoracle-server, or the one in PATH.
+    reuse: Whether to return the cluster of an earlier call with `reuse` and this `directory`, if it still runs.
     """
     if sys.platform != "linux":
         raise SwarmOracleError("nodes run only on Linux")
     if nodes is not None and (type(nodes) is not int or nodes < 1):
         raise ValueError(f"nodes must be a positive integer, not {nodes!r}")
-    return LocalCluster(_find_server(executable), nodes, directory)
+    if not reuse:
+        return LocalCluster(_find_server(executable), nodes, directory)
+    path = None if directory is None else Path(directory).expanduser().resolve()
+    cluster = _reusable.get(path)
+    if cluster is None or not cluster._watchdog.is_active:
+        cluster = _reusable[path] = LocalCluster(_find_server(executable), nodes, directory)
+    if nodes not in (None, len(cluster.urls)):
+        raise SwarmOracleError(f"the running cluster has {len(cluster.urls)} nodes; close it to start one of {nodes}")
+    return cluster
 
 
 def _find_server(executable: str | os.PathLike[str] | None) -> str:
@@ -51,6 +64,14 @@ def _find_server(executable: str | os.PathLike[str] | None) -> str:
     if executable:
         raise SwarmOracleError(f"{executable} is not an executable")
     raise SwarmOracleError("no server found: install the wheel swarmoracle-server, or put swarmoracle in PATH")
+
+
+def _save(path: Path, secret: str) -> None:
+    """Writes a file that only its owner can read, and that is never seen half written."""
+    path.parent.mkdir(mode=0o700, exist_ok=True)
+    with tempfile.NamedTemporaryFile("w", dir=path.parent, delete=False) as file:
+        file.write(secret)
+    os.replace(file.name, path)
 
 
 class LocalCluster:
@@ -112,10 +133,18 @@ class LocalCluster:
     def agent(
         self, name: str, *, capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0, prefer_quorum: bool = False,
+        reuse: bool = False,
     ) -> SwarmOracle:
-        """Registers a new agent, and returns a client with its token.
+        """Registers a new agent, and returns a client with its token. With `reuse`, a name is registered only once
+        in the cluster's directory, and keeps its first capabilities.
 
         The registration is final, so in a partition the agent starts on the side with a quorum."""
+        saved = self.directory / "agents" / hashlib.sha256(f"{swarm}/{name}".encode()).hexdigest()
+        if reuse and saved.exists():
+            return self.client(
+                saved.read_text(), node=node, failover=failover, swarm=swarm, timeout=timeout,
+                prefer_quorum=prefer_quorum,
+            )
         client = self.client(self._admin_token(swarm), node=node, failover=failover, swarm=swarm, timeout=timeout)
         # A node that has just started may not know the leader yet, which is no reason to leave it.
         client.prefer_quorum = self._groups is not None
@@ -125,6 +154,8 @@ class LocalCluster:
             client.prefer_quorum = True
             registration = client.agents.register(name, capabilities=capabilities, consistency="final")
         client.token = registration.api_key
+        if reuse:
+            _save(saved, registration.raw.get("signingKey") or registration.raw["apiKey"])
         client.prefer_quorum = prefer_quorum
         return client
 
