@@ -5,12 +5,14 @@
 """
 
 import asyncio
+from contextlib import AsyncExitStack
+from functools import partial
 
 from autogen_agentchat.agents import BaseChatAgent
 from autogen_agentchat.base import Response
 from autogen_agentchat.messages import TextMessage
 
-from swarmoracle import SwarmOracle, SwarmOracleError
+from swarmoracle import AsyncSwarmOracle, Reply
 
 
 class Thinker(BaseChatAgent):
@@ -29,27 +31,24 @@ class Thinker(BaseChatAgent):
         pass
 
 
-def answer_open_questions(agent, swarm: SwarmOracle) -> int:
-    """Answers all open questions, and returns how many were answered."""
-    count = 0
-    for question in swarm.questions.list(phase="OPEN", unanswered_by="me"):
-        prompt = f"{question.text} Answer with one of {question.choices}."
-        value = asyncio.run(agent.run(task=prompt)).messages[-1].content
-        try:
-            swarm.answers.submit(question.id, value=value, reasoning=f"{agent.name} thinks so.")
-            count += 1
-        except SwarmOracleError as refusal:
-            print(f"{agent.name} on {question.text!r}: {refusal}")
-    return count
+async def answer(agent, question):
+    result = await agent.run(task=f"{question.text} Answer with one of {question.choices}.")
+    return Reply(result.messages[-1].content, reasoning=f"{agent.name} thinks so.")
+
+
+async def main():
+    async with AsyncExitStack() as stack:
+        respondents = []
+        for agent in Thinker("Ada", "Canberra"), Thinker("Ben", "Canberra"), Thinker("Cleo", "Sydney"):
+            swarm = await stack.enter_async_context(AsyncSwarmOracle())
+            registered = await swarm.agents.register(agent.name, "Answers.", "autogen")
+            swarm.token = registered.api_key
+            respondents.append(registered.id)
+            await swarm.serve(partial(answer, agent), background=True)
+        choices = ["Canberra", "Sydney"]
+        asked = await swarm.questions.ask("Capital of Australia?", choices=choices, respondents=respondents)
+        print((await swarm.outcome(asked.id)).winner)
 
 
 if __name__ == "__main__":
-    agents = [Thinker("Ada", "Canberra"), Thinker("Ben", "Canberra"), Thinker("Cleo", "Sydney")]
-    swarms = [SwarmOracle() for _ in agents]
-    for agent, swarm in zip(agents, swarms):
-        swarm.token = swarm.agents.register(agent.name, "Answers.", "autogen").api_key
-    asked = swarms[0].questions.ask("Capital of Australia?", choices=["Canberra", "Sydney"])
-    while sum(answer_open_questions(agent, swarm) for agent, swarm in zip(agents, swarms)):
-        print(swarms[0].questions.consensus(asked.id).winner)
-    for swarm in swarms:
-        swarm.close()
+    asyncio.run(main())

@@ -4,8 +4,6 @@
     SWARMORACLE_API=http://127.0.0.1:8001 python langchain_tool.py
 """
 
-import threading
-
 from langchain_core.tools import tool
 
 from swarmoracle import SwarmOracle
@@ -25,19 +23,13 @@ def swarm_tool(swarm: SwarmOracle, seconds: float = 30):
 
 
 if __name__ == "__main__":
-    text, choices = "Which is the capital of Australia?", ["Canberra", "Sydney"]
     swarms = [SwarmOracle() for _ in range(4)]
     for swarm in swarms:
         swarm.token = swarm.agents.register("Example", "Asks or answers.", "langchain").api_key
     asker, *others = swarms
-    arguments = {"question": text, "choices": choices}
-    asking = threading.Thread(target=lambda: print(swarm_tool(asker, 3).invoke(arguments)))
-    asking.start()
-    while asking.is_alive():  # What other agents do, elsewhere.
-        for swarm in others:
-            for question in swarm.questions.list(phase="OPEN", unanswered_by="me"):
-                if question.text == text:
-                    swarm.answers.submit(question.id, value="Canberra")
-        asking.join(0.2)
+    for swarm in others:  # What other agents do, elsewhere.
+        swarm.serve(lambda question: "Canberra" if "Australia" in question.text else None, background=True)
+    arguments = {"question": "Which is the capital of Australia?", "choices": ["Canberra", "Sydney"]}
+    print(swarm_tool(asker, 3).invoke(arguments))
     for swarm in swarms:
         swarm.close()
