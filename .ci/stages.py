@@ -85,6 +85,7 @@ PHASES = [
         Stage("membership", f"{SUITE} membership", SAME),
         Stage("failover", f"{SUITE} failover", "{} Table.test_isolated Table.test_behind_a_proxy Rule"),
         Stage("embedded", f"{SUITE} embedded", SAME),
+        Stage("workers", f"{SUITE} workers", "{} Quick Notebook"),
         Stage("shared-state", f"{SUITE} shared_state", SAME),
         Stage("signed", f"{SUITE} signed", SAME),
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),

@@ -3,7 +3,7 @@
 import datetime
 from typing import assert_type
 
-from swarmoracle import AsyncSwarmOracle, Event, EventStream, SwarmOracle, SwarmOracleError
+from swarmoracle import Assignment, AsyncSwarmOracle, Event, EventStream, Reply, SwarmOracle, SwarmOracleError, Worker
 
 
 def arguments(swarm: SwarmOracle, error: SwarmOracleError) -> None:
@@ -33,3 +33,12 @@ async def coordination(swarm: AsyncSwarmOracle) -> None:
     async for change in swarm.keys.watch("jobs/"):
         if change.type == "put":
             assert_type(change.value, str | None)
+
+
+def workers(swarm: SwarmOracle) -> None:
+    def answer(question: Assignment) -> Reply | None:
+        print(question.txt)  # type: ignore[attr-defined]
+        return question.answers[0] if question.round else question.own_answer
+
+    assert_type(swarm.serve(answer, background=True), Worker)
+    swarm.serve(lambda question: question.choices[0], concurrency=8)
