@@ -259,6 +259,25 @@ class Stopping(Case):
                 child.communicate(b"late\n", SECONDS)
             self.assertEqual((child.returncode, self.posted()[1]), (0, {"value": "late"}))
 
+    def test_a_child_that_the_function_forks_can_be_terminated(self):
+        source = f"""
+import multiprocessing, os, signal, swarmoracle, time
+def answer(_):
+    context = multiprocessing.get_context("fork")
+    started = context.Event()
+    child = context.Process(target=lambda: [started.set(), *map(time.sleep, [0.01] * 1_000)])
+    child.start()
+    started.wait()
+    child.terminate()
+    child.join()
+    os.kill(os.getpid(), signal.SIGTERM)
+    return child.exitcode
+swarmoracle.SwarmOracle({self.node.url!r}).serve(answer)
+"""
+        self.node.add(item("q"))
+        subprocess.run([sys.executable, "-c", source], check=True, timeout=SECONDS)
+        self.assertEqual(self.posted()[1], {"value": -signal.SIGTERM})
+
     def test_a_cancellation_stops_it_gracefully(self):
         async def main():
             called, release = asyncio.Event(), asyncio.Event()

@@ -174,10 +174,14 @@ def _stopped_by_signals(worker: AsyncWorker) -> Iterator[None]:
             _restore_handlers()
 
 
-def _handle_signal(*_: object) -> None:
+def _handle_signal(number: int, _: object) -> None:
     _restore_handlers()
-    for worker in list(_foreground.get()):
+    workers = list(_foreground.get())
+    for worker in workers:
         worker.stop()
+    if not workers:
+        # A child that the function has forked inherits this handler, and must still be terminable.
+        signal.raise_signal(number)
 
 
 def _restore_handlers() -> None:
