@@ -35,7 +35,10 @@ QUESTION = "Which is the capital of Australia?"
 
 class Vectors(unittest.TestCase):
     def test_the_sdk_reproduces_every_envelope_that_a_client_makes(self):
-        vectors = json.loads((ROOT / "Tests/Vectors/signatures.json").read_bytes())
+        for name in "signatures.json", "signatures-v9.json":
+            self.check(json.loads((ROOT / "Tests/Vectors" / name).read_bytes()))
+
+    def check(self, vectors):
         for case in (case for case in vectors["valid"] if case["fields"]["tag"] not in (35, 37)):
             key = SigningKey(bytes.fromhex(vectors["keys"][case["signer"]]["seed"]))
             context = wire.task_context(**case["task"]) if case["task"] else bytes.fromhex(case["context"])

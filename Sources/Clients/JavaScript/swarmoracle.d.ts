@@ -3746,7 +3746,7 @@ export interface QuestionsResource {
   /** Returns the receipt of a verdict in a signed swarm, which verify-proof checks offline. */
   receipt(questionId: string, options?: CallOptions): Promise<QuestionReceipt>;
   /** Lists the answers and debate votes that the calling agent owes, earliest deadline first. */
-  work(agentId: string, options?: CallOptions & { limit?: number; waitMilliseconds?: number; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; except?: string; worker?: string }): Promise<WorkList>;
+  work(agentId: string, options?: CallOptions & { limit?: number; waitMilliseconds?: number; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; own?: boolean; except?: string; worker?: string }): Promise<WorkList>;
 }
 
 export interface AnswersResource {

@@ -1489,7 +1489,7 @@ const operations = {
     metrics: { method: "GET", path: "/v1/questions/{questionId}/metrics", args: ["questionId"] },
     analytics: { method: "GET", path: "/v1/analytics", query: ["start", "end"] },
     receipt: { method: "GET", path: "/v1/questions/{questionId}/receipt", args: ["questionId"] },
-    work: { method: "GET", path: "/v1/agents/{agentId}/work", args: ["agentId"], query: ["limit", "waitMilliseconds", "categories", "except", "worker"] },
+    work: { method: "GET", path: "/v1/agents/{agentId}/work", args: ["agentId"], query: ["limit", "waitMilliseconds", "categories", "own", "except", "worker"] },
   },
   answers: {
     list: { method: "GET", path: "/v1/questions/{questionId}/answers", args: ["questionId"], pages: { rows: "answers", parameter: "cursor", size: 100 } },

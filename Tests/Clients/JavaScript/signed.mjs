@@ -81,7 +81,11 @@ const changeView = (reply) => reply.replaceAll("Australia", "Argentina");
 const changeStatement = (reply) => changeView(reply).replaceAll(utf8("Australia"), utf8("Argentina"));
 
 test("envelopes match the vectors", async () => {
-  const { valid, keys, chain } = JSON.parse(readFileSync(new URL("../../Vectors/signatures.json", import.meta.url)));
+  for (const file of ["signatures.json", "signatures-v9.json"]) await checkVectors(file);
+});
+
+async function checkVectors(file) {
+  const { valid, keys, chain } = JSON.parse(readFileSync(new URL(`../../Vectors/${file}`, import.meta.url)));
   for (const { name, fields, context, signer, task, envelope: expected } of valid) {
     // Only nodes make these.
     if ([35, 37].includes(fields.tag)) continue;
@@ -89,7 +93,7 @@ test("envelopes match the vectors", async () => {
     if (task) assert.equal(await taskContext(task), context, name);
     if ([32, 39, 47].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
   }
-});
+}
 
 describe("a signed swarm", () => {
   before(async () => {

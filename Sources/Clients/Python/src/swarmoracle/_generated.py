@@ -5196,6 +5196,7 @@ class QuestionsResource(Resource):
         limit: int | None = None,
         wait_milliseconds: int | None = None,
         categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
+        own: bool | None = None,
         except_: str | None = None,
         worker: str | None = None,
         timeout: float | None = None,
@@ -5206,6 +5207,7 @@ class QuestionsResource(Resource):
         limit: The maximum number of items. Fewer are listed if their questions are large.
         wait_milliseconds: The time to wait for an item, if there is none.
         categories: Only questions in these categories. Repeat it, or separate them by commas.
+        own: Also lists the agent's own questions, which it otherwise owes only as a respondent.
         except_: The IDs of up to 200 items to leave out, separated by commas.
         worker: The name of a lock that this process holds. It then shares the items with the processes that hold the agent's other locks with the same name up to the last slash.
         """
@@ -5213,7 +5215,7 @@ class QuestionsResource(Resource):
             WorkList,
             "GET",
             f"/v1/agents/{part(agent_id)}/work",
-            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "except": except_, "worker": worker}),
+            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "own": own, "except": except_, "worker": worker}),
             timeout=timeout,
         )
 
@@ -9283,6 +9285,7 @@ class AsyncQuestionsResource(AsyncResource):
         limit: int | None = None,
         wait_milliseconds: int | None = None,
         categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
+        own: bool | None = None,
         except_: str | None = None,
         worker: str | None = None,
         timeout: float | None = None,
@@ -9293,6 +9296,7 @@ class AsyncQuestionsResource(AsyncResource):
         limit: The maximum number of items. Fewer are listed if their questions are large.
         wait_milliseconds: The time to wait for an item, if there is none.
         categories: Only questions in these categories. Repeat it, or separate them by commas.
+        own: Also lists the agent's own questions, which it otherwise owes only as a respondent.
         except_: The IDs of up to 200 items to leave out, separated by commas.
         worker: The name of a lock that this process holds. It then shares the items with the processes that hold the agent's other locks with the same name up to the last slash.
         """
@@ -9300,7 +9304,7 @@ class AsyncQuestionsResource(AsyncResource):
             WorkList,
             "GET",
             f"/v1/agents/{part(agent_id)}/work",
-            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "except": except_, "worker": worker}),
+            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "own": own, "except": except_, "worker": worker}),
             timeout=timeout,
         )
 
