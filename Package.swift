@@ -264,9 +264,9 @@ let interfaces: [Target] = [
   module(
     "QuestionService", in: "Interfaces",
     [
-      "AnswerCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit", "JSONText",
-      "Operations", "Primitives", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries",
-      "SwarmState", "ProofFiles",
+      "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit",
+      "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "ServiceKit", "SwarmBackend",
+      "SwarmQueries", "SwarmState",
     ]),
   module(
     "LedgerService", in: "Interfaces",

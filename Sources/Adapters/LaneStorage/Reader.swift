@@ -92,9 +92,8 @@ package final class Reader {
   }
 
   /// Returns the values of the row with each key, all as of one step. Buffered rows are read from
-  /// the buffer. It must be the first read.
-  ///
-  /// - Parameter lookups: whole keys, each with a statement that selects all columns by that key.
+  /// the buffer. It must be the first read. Each lookup has a whole key, and a statement that
+  /// selects all columns by that key.
   package func rows(at lookups: [(key: KeyRange, sql: String)]) throws -> [[ColumnValue]?] {
     func committedRows() throws -> [[ColumnValue]?] {
       try lookups.map { try committedState.rows($0.sql, $0.key.prefix, limit: 1).first }

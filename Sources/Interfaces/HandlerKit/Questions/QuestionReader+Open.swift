@@ -77,7 +77,7 @@ extension QuestionReader {
     backend.lookUp { $0.answerKey(question, agent) } != nil
   }
 
-  /// Returns up to `limit` items that an agent owes and `isWanted` accepts, earliest deadline first.
+  /// Returns up to `limit` wanted items that an agent owes, earliest deadline first.
   package func work(of agent: AgentID, limit: Int, where isWanted: (OwedWork) -> Bool) -> [OwedWork]
   {
     let owed =

@@ -98,7 +98,7 @@ package struct QuestionReader: TableReader {
   /// Whether the ledger has stored the decision on a question.
   package func hasDecision(on id: QuestionID) -> Bool { ledgerQuestions.hasDecision(on: id) }
 
-  /// Whether a question ended before the ledger stored decisions, so that its outcome and its counts
+  /// Whether a question ended before the ledger stored decisions, so that its outcome and counts
   /// still come from the live tables.
   func hasEndedWithoutDecision(_ id: QuestionID) -> Bool { isSettled(id) && !hasDecision(on: id) }
 
