@@ -219,6 +219,8 @@ extension QuestionHandler {
       try BatchEstimate(inputs, list: batch.choiceKeys, reading: source)
     } completion: { result in
       outcomes.estimates.isRunning = false
+      // An answer to an evicted question arrived during the pass.
+      if case .failure(.moved) = result, backend.now < context.deadline { return begin(job, done) }
       let snapshot = result.map {
         Estimates.Snapshot(
           batch: batch, estimate: $0, lanesRoot: root, milliseconds: now, number: number)

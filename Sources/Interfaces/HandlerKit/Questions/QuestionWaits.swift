@@ -10,6 +10,9 @@ internal import SwarmState
 extension QuestionReader {
   /// The time for which a demand for a block holds a place among the waiting writes.
   private static let demandMilliseconds = 1_000
+  private static let overtimeCheckMilliseconds: UInt64 = 5_000
+  /// A deadline may be further away than a `TimeSpan` holds.
+  private static let checkMillisecondsMax: UInt64 = 60_000
 
   // MARK: Waiting
 
@@ -28,13 +31,15 @@ extension QuestionReader {
     guard shared.isServing, backend.now < deadline, let question = summary(of: id),
       !hasEnded(question)
     else { return .now(()) }
-    var end = deadline
-    if !shared.isFinalizing {
-      // No event announces the deadline.
-      let now = backend.wallMilliseconds
-      let left = question.deadlineMilliseconds + 1 - min(now, question.deadlineMilliseconds)
-      if now <= question.deadlineMilliseconds { end = min(end, backend.now + .milliseconds(left)) }
-    } else if ledgerLifecycle(of: id) == nil {
+    // No event announces the question's deadline, or that finality has stopped.
+    let now = backend.wallMilliseconds
+    let isOvertime = now > question.deadlineMilliseconds
+    let untilCheck =
+      isOvertime
+      ? Self.overtimeCheckMilliseconds
+      : min(question.deadlineMilliseconds + 1 - now, Self.checkMillisecondsMax)
+    let end = min(deadline, backend.now + .milliseconds(untilCheck))
+    if shared.isFinalizing, ledgerLifecycle(of: id) == nil {
       shared.unconfirmedQuestions.insert(id)
     }
     if mayAdvance(question) {
