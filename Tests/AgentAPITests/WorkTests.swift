@@ -267,6 +267,39 @@ struct WorkListTests {
     }
   }
 
+  @Test func `a filter that no open question passes scans in steps, also from the cache`() {
+    for _ in 0..<300 { _ = swarm.ask() }
+    swarm.http.node.cachesRows = true
+    for _ in 0..<2 {
+      let sent = swarm.http.start(.get, "/v1/questions?phase=OPEN&status=EXPIRED&limit=1")
+      #expect(sent.reply == nil)
+      swarm.http.node.settle()
+      #expect(sent.reply?.json["questions"] == [] && sent.reply?.json["next"] == nil)
+    }
+  }
+
+  @Test func `a question is work again once the answer that filled it is refused`() throws {
+    let id = swarm.ask(#","closeAfterAnswers":1"#)
+    swarm.pass(milliseconds: 1_000)
+    var unfunded = AnswerPosting(
+      question: try #require(QuestionID(text: id)),
+      agent: try #require(AgentID(text: swarm.agents[1].id)), value: "Paris",
+      content: "The answer is Paris.", reasoning: "Every atlas of Europe says so.",
+      confidenceMillionths: 500_000, stakeMillionths: 1 << 39)
+    unfunded.form = swarm.http.node.machine.tables.question(unfunded.question)?.form
+    swarm.http.node.receive([.answer(unfunded)])
+    let sent = swarm.wait(for: "/v1/agents/me/work")
+    #expect(sent.reply == nil)
+    swarm.pass(milliseconds: 1_100)
+    #expect(sent.reply?.json["work"]?.array?.count == 1)
+  }
+
+  @Test func `a client that has left frees its wait`() {
+    swarm.wait(for: "/v1/agents/me/work").hasDisconnected = true
+    swarm.pass(milliseconds: 600)
+    #expect(swarm.http.node.requestWaits.count(.question) == 0)
+  }
+
   @Test func `a poll that finds nothing reads no rows`() {
     swarm.answer(swarm.ask(), by: 0)
     _ = swarm.work(of: 0)
@@ -342,7 +375,8 @@ struct OutcomeWaitTests {
   }
 
   @Test func `waits leave connections for the writes that end them`() {
-    swarm.http.api.service.shared.questionWaitsMax = 1
+    let waits = swarm.http.node.requestWaits
+    swarm.http.api.service.shared.hasRoomToWait = { waits.count(.question) < 1 }
     let path = "/v1/questions/\(swarm.ask(swarm.respondents(1)))/consensus"
     #expect(swarm.wait(for: path).reply == nil)
     #expect(swarm.wait(for: path).reply?.json["phase"] == "OPEN")

@@ -35,9 +35,9 @@ package final class SharedServices {
   package weak var directory: (any SwarmDirectory)?
   /// The swarm's usage and limits, if it has limits.
   package var budget: SwarmBudget?
-  /// The limit on requests that wait for work or for an outcome. Each holds a connection, and the
-  /// writes that they wait for need some too.
-  package var questionWaitsMax = Int.max
+  /// Whether another request may wait for work or for an outcome. Each holds one of the node's
+  /// connections, and the writes that they wait for need some too.
+  package var hasRoomToWait: () -> Bool = { true }
   /// The swarm's name.
   package var swarm = "main"
   /// The hosts that webhooks may post to.

@@ -66,6 +66,12 @@ extension TableReader {
     try readFinal(withSnapshot: query).map { $0.value }
   }
 
+  /// Completes in the next loop iteration. Cached rows arrive at once, so a scan that did not pause
+  /// would block the loop and fill the stack.
+  package var nextIteration: Deferred<Void> {
+    .later { [shared] done in shared.backend.later { done(.success(())) } }
+  }
+
   /// Wraps a callback-based read in a `Deferred`.
   package func deferredRead<Value>(
     _ begin: @escaping (@escaping (Result<Value, ReadFault>) -> Void) -> Void

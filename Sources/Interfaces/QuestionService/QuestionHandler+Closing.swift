@@ -135,7 +135,8 @@ extension QuestionHandler {
   > {
     let settlement: Deferred<Void> =
       context.options.level < .final
-      ? .now(()) : try questions.waitForEnd(of: summary.question, until: context.deadline)
+      ? .now(())
+      : try questions.waitForEnd(of: summary.question, for: context, until: context.deadline)
     return try settlement.then { () throws(APIProblem) in
       try computeProgress([questions.summary(of: summary.question) ?? summary]).map { $0[0] }
     }

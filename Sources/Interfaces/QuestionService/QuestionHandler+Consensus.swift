@@ -170,13 +170,16 @@ package struct ConsensusRequest: Request {
 extension QuestionHandler {
   func getConsensus(_ request: ConsensusRequest) throws(APIProblem) -> Deferred<ConsensusView> {
     // Without room, the client gets the tentative outcome and polls.
-    guard request.waitMilliseconds > 0, questions.canWait else { return try currentConsensus() }
-    let deadline = context.start + .milliseconds(request.waitMilliseconds)
-    return try questions.waitForEnd(of: try context.questionID(), until: deadline).then {
-      () throws(APIProblem) in
-      try requireServing()
-      return try afterWait.currentConsensus()
+    guard request.waitMilliseconds > 0, shared.hasRoomToWait() else {
+      return try currentConsensus()
     }
+    let deadline = context.start + .milliseconds(request.waitMilliseconds)
+    return try questions.waitForEnd(of: try context.questionID(), for: context, until: deadline)
+      .then {
+        () throws(APIProblem) in
+        try requireServing()
+        return try afterWait.currentConsensus()
+      }
   }
 
   private func currentConsensus() throws(APIProblem) -> Deferred<ConsensusView> {

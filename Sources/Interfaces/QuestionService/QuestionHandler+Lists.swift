@@ -33,18 +33,21 @@ extension QuestionHandler {
     let filter = try QuestionFilter(request, caller: context.credentials.agent)
     let range = try PageRange(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
-    return try page(filter, range, after: range.after).map {
+    return try page(filter, range, after: range.after, batch: 0).map {
       SubscribablePage(page: $0, eventsAfter: eventsAfter)
     }
   }
 
-  private func page(_ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?)
+  /// Returns the page after a cursor. It tests at least `batch` open questions at once.
+  private func page(
+    _ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?, batch: Int
+  )
     throws(APIProblem) -> Deferred<Page<QuestionView>>
   {
     let isInProgress = filter.conditions.isInProgress && filter.idPrefix == nil
     let source =
       isInProgress
-      ? try openCandidates(filter, range, after: cursor)
+      ? try openCandidates(filter, range, after: cursor, batch: batch)
       : try storedCandidates(filter, range, after: cursor)
     return try source.then { candidates throws(APIProblem) in
       let (matches, last) = try matches(among: candidates, filter, range)
@@ -56,7 +59,10 @@ extension QuestionHandler {
         let time = Int64(bitPattern: last.stamp.time.raw)
         // An empty page would tell a client that reads only one that there is no work.
         if views.isEmpty, isInProgress {
-          return try page(filter, range, after: (time, last.posting.question.bytes))
+          return try nextIteration.then { () throws(APIProblem) in
+            try page(
+              filter, range, after: (time, last.posting.question.bytes), batch: Self.testedRowsMax)
+          }
         }
         return .now(Page(views, next: range.next(time, last.posting.question)))
       }
@@ -117,10 +123,12 @@ extension QuestionHandler {
     }
   }
 
-  private func openCandidates(_ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?)
+  private func openCandidates(
+    _ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?, batch: Int
+  )
     throws(APIProblem) -> Deferred<Candidates>
   {
-    let count = filter.search == nil ? range.limit + 1 : Self.testedRowsMax
+    let count = filter.search == nil ? max(range.limit + 1, batch) : Self.testedRowsMax
     return try questions.indexOpenQuestions().then { () throws(APIProblem) in
       let open = questions.openQuestions(
         matching: filter.conditions, at: range.asOfMilliseconds, after: cursor, limit: count)
@@ -132,7 +140,9 @@ extension QuestionHandler {
         let rows = found.compactMap(\.self)
         if rows.isEmpty, open.count == count, let last = open.last {
           let next = (Int64(bitPattern: last.stamp.time.raw), last.question.bytes)
-          return try openCandidates(filter, range, after: next)
+          return try nextIteration.then { () throws(APIProblem) in
+            try openCandidates(filter, range, after: next, batch: Self.testedRowsMax)
+          }
         }
         return try answered(among: ids, by: filter.conditions.unansweredBy).then { answered in
           let candidates = Candidates(

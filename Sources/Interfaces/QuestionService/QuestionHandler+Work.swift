@@ -45,6 +45,11 @@ private struct WorkRequest: Request {
         + " that hold the agent's other locks with the same name up to the last slash."),
   ]
 
+  func wants(_ work: OwedWork) -> Bool {
+    guard includesOwn || !work.isOwn else { return false }
+    return categories.isEmpty || categories.contains(CategoryNames.name(of: work.category))
+  }
+
   func exceptions() throws(APIProblem) -> Set<WorkID> {
     var ids: Set<WorkID> = []
     for text in except?.split(separator: ",") ?? [] {
@@ -106,8 +111,7 @@ private struct WorkList: DescribedObject {
 extension QuestionHandler {
   /// The size of texts at which a page ends. It is small, since thousands of requests may wait.
   private static let workBytesMax = 32 << 10
-  /// The interval at which a waiting process looks whether another has left its share.
-  private static let takeoverInterval = TimeSpan.seconds(1)
+  private static let recheckInterval = TimeSpan.seconds(1)
 
   fileprivate func listWork(_ request: WorkRequest) throws(APIProblem) -> Deferred<WorkList> {
     guard try context.agentID() == agent.agent else { throw agentMismatch }
@@ -122,25 +126,40 @@ extension QuestionHandler {
   {
     try questions.indexOpenQuestions().then { () throws(APIProblem) in
       let share = WorkShare(of: request.worker, agent.agent, shared.backend.controlPlane)
+      var hasCandidates = false
       let owed = questions.work(of: agent.agent, limit: request.limit) { work in
-        let category = CategoryNames.name(of: work.category)
-        let isInCategory = request.categories.isEmpty || request.categories.contains(category)
-        guard request.includesOwn || !work.isOwn else { return false }
-        return isInCategory && !except.contains(WorkID(work)) && share.contains(work.question)
+        let isWanted = request.wants(work) && !except.contains(WorkID(work))
+        guard isWanted, share.contains(work.question) else { return false }
+        hasCandidates = true
+        return true
       }
-      guard owed.isEmpty else { return try afterWait.list(of: owed) }
-      guard backend.now < deadline, !context.isDisconnected() else {
-        return .now(WorkList(items: []))
+      // No event announces that another process has left, or that this node accepts an answer to a
+      // candidate after all.
+      let mustRecheck = !share.isWhole || hasCandidates
+      guard !owed.isEmpty else {
+        return try waitForWork(request, except: except, until: deadline, rechecks: mustRecheck)
       }
+      return try afterWait.list(of: owed).then { list throws(APIProblem) in
+        guard list.items.isEmpty else { return .now(list) }
+        return try waitForWork(request, except: except, until: deadline, rechecks: true)
+      }
+    }
+  }
+
+  private func waitForWork(
+    _ request: WorkRequest, except: Set<WorkID>, until deadline: Instant, rechecks: Bool
+  ) throws(APIProblem) -> Deferred<WorkList> {
+    guard backend.now < deadline, !context.isDisconnected() else {
+      return .now(WorkList(items: []))
+    }
+    try requireServing()
+    guard shared.hasRoomToWait() else {
+      throw .overloaded(2, "too many requests are waiting; raise limits.apiConnections")
+    }
+    let end = rechecks ? min(deadline, backend.now + Self.recheckInterval) : deadline
+    return try questions.waitForWork(of: context, until: end).then { () throws(APIProblem) in
       try requireServing()
-      guard questions.canWait else {
-        throw .overloaded(2, "too many requests are waiting; raise limits.apiConnections")
-      }
-      let end = share.isWhole ? deadline : min(deadline, backend.now + Self.takeoverInterval)
-      return try questions.waitForWork(of: agent.agent, until: end).then { () throws(APIProblem) in
-        try requireServing()
-        return try listWork(request, except: except, until: deadline)
-      }
+      return try listWork(request, except: except, until: deadline)
     }
   }
 

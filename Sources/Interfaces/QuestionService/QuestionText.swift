@@ -114,7 +114,7 @@ struct DecisionOptions: Request {
       "limitNewcomers", .flag, \.limitsNewcomers,
       "Limits the total weight of agents without a track record, as bft always does."),
     Field(
-      "respondents", .lines(each: 36...36, count: OperationLimits.respondents), \.respondentTexts,
+      "respondents", .lines(each: 1...64, count: OperationLimits.respondents), \.respondentTexts,
       "The IDs of the only agents that may answer and debate. The question closes once all have"
         + " answered or passed. Also caps minimumAnswers."),
   ]

@@ -66,8 +66,10 @@ package final class NodeProcess {
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
     let spareConnections = min(capacity.connections / 4, 128)
     let waitsMax = capacity.connections - spareConnections
-    node.fleet.makeAPI = { [sockets] service in
-      service.shared.questionWaitsMax = waitsMax
+    node.fleet.makeAPI = { [sockets, unowned node] service in
+      service.shared.hasRoomToWait = { [unowned node] in
+        node.swarms.reduce(0) { $0 + $1.waits.count(.question) } < waitsMax
+      }
       return AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
     }
     http = try HTTPPump(

@@ -1,7 +1,7 @@
-package import SwarmBackend
 internal import Configuration
 internal import CoreKit
 internal import Crypto
+internal import ExecutionCore
 internal import GossipCore
 internal import LaneStorage
 package import NodeCore
@@ -11,6 +11,7 @@ internal import QUICTransport
 package import Reactor
 package import Records
 package import ServiceKit
+package import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 internal import Telemetry
@@ -123,6 +124,9 @@ package final class SwarmHost {
     rowCache = RowCache()
     durableBatch = 0
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
+    // A request may come before the worker's first report.
+    finality.summary = opened.stores.worker.summary
+    finality.summary.attach(opened.stores.settlements)
     waits.wakeAll()
     lag = (LagDetector(), LagDetector())
     opened.stores.inbox.attach(wakeup)

@@ -172,8 +172,17 @@ extension QuestionReader {
     guard shared.finality != nil else { return .now(.zero) }
     let lanes = backend.lanes.filter { !isFinal(through: $0) }.map(\.lane)
     guard !lanes.isEmpty else { return .now(nil) }
-    return try readFinal(.all(lanes.map { .lastTime(of: $0) })).map { times in
-      times.map { $0 ?? .zero }.min()
+    let query = FinalQuery<[HybridTime?]>.all(lanes.map { .lastTime(of: $0) })
+    return try readFinal(withSnapshot: query).then { times, snapshot in
+      let start = times.map { $0 ?? HybridTime.zero }.min()
+      // The rows may be ahead of the summary, which must have the questions before that time.
+      return .later { done in
+        backend.wait(for: .reading, until: backend.now + .seconds(1)) {
+          (shared.finality?.executedHeight ?? .max) >= snapshot.height ? () : nil
+        } completion: { (caughtUp: Void?) in
+          done(.success(caughtUp == nil ? HybridTime.zero : start))
+        }
+      }
     }
   }
 
@@ -190,7 +199,8 @@ extension QuestionReader {
     let overtime = shared.finality == nil ? 0 : QuestionLifecycle.overtimeMax
     let query = Query.asks(
       since: start, dueFrom: now - min(overtime, now), after: cursor, limit: Self.indexBatchMax)
-    return try read(query).then { asks throws(APIProblem) in
+    let page = try nextIteration.then { () throws(APIProblem) in try read(query) }
+    return try page.then { asks throws(APIProblem) in
       let pending = asks.filter { !(shared.finality?.hasExecuted($0.stamp) ?? false) }
       let all = found + pending.map(\.question)
       guard asks.count == Self.indexBatchMax, let last = asks.last else { return .now(all) }
@@ -202,9 +212,7 @@ extension QuestionReader {
   private func addToIndex(_ ids: ArraySlice<QuestionID>) throws(APIProblem) -> Deferred<Void> {
     guard !ids.isEmpty else { return .now(()) }
     let batch = Array(ids.prefix(Self.indexBatchMax))
-    // One batch in each loop iteration.
-    let pause = Deferred<Void>.later { done in backend.later { done(.success(())) } }
-    return try pause.then { preload(batch, for: ()) }.then {
+    return try nextIteration.then { preload(batch, for: ()) }.then {
       () throws(APIProblem) in
       for id in batch where !isSettled(id) {
         guard let question = posted(id) else { continue }

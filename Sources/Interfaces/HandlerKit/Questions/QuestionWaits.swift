@@ -16,20 +16,18 @@ extension QuestionReader {
 
   // MARK: Waiting
 
-  /// Whether another request may begin to wait.
-  package var canWait: Bool { waits.count(.question) < shared.questionWaitsMax }
-
   /// Completes when an agent may have new work, at the deadline, or when the node stops serving.
-  package func waitForWork(of agent: AgentID, until deadline: Instant) -> Deferred<Void> {
-    wait(on: .work(agent), until: deadline)
+  package func waitForWork(of context: RequestContext, until deadline: Instant) -> Deferred<Void> {
+    wait(on: .work(context.agent.agent), for: context, until: deadline)
   }
 
   /// Completes when a question has ended for good, at the deadline, or when the node stops serving.
-  package func waitForEnd(of id: QuestionID, until deadline: Instant) throws(APIProblem)
+  package func waitForEnd(of id: QuestionID, for context: RequestContext, until deadline: Instant)
+    throws(APIProblem)
     -> Deferred<Void>
   {
     guard shared.isServing, backend.now < deadline, let question = summary(of: id),
-      !hasEnded(question)
+      !hasEnded(question), !context.isDisconnected()
     else { return .now(()) }
     // No event announces the question's deadline, or that finality has stopped.
     let now = backend.wallMilliseconds
@@ -45,8 +43,8 @@ extension QuestionReader {
     if mayAdvance(question) {
       demandBlock(for: backend.lanes.filter { !isFinal(through: $0) }.map { ($0.lane, $0.number) })
     }
-    return try wait(on: .question(id), until: end).then { () throws(APIProblem) in
-      try waitForEnd(of: id, until: deadline)
+    return try wait(on: .question(id), for: context, until: end).then { () throws(APIProblem) in
+      try waitForEnd(of: id, for: context, until: deadline)
     }
   }
 
@@ -58,8 +56,15 @@ extension QuestionReader {
       .isOver
   }
 
-  private func wait(on subject: WaitSubject, until deadline: Instant) -> Deferred<Void> {
-    .later { done in waits.begin(.question, on: subject, until: deadline) { done(.success(())) } }
+  private func wait(on subject: WaitSubject, for context: RequestContext, until deadline: Instant)
+    -> Deferred<Void>
+  {
+    let isAbandoned = context.isDisconnected
+    return .later { done in
+      waits.begin(.question, on: subject, until: deadline, isAbandoned: isAbandoned) {
+        done(.success(()))
+      }
+    }
   }
 
   private var waits: PendingRequests { backend.requestWaits }

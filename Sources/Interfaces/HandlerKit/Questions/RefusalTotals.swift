@@ -95,7 +95,8 @@ extension QuestionReader {
   private func updateTotals(of ids: ArraySlice<QuestionID>) throws(APIProblem) -> Deferred<Void> {
     guard !ids.isEmpty else { return .now(()) }
     let batch = Array(ids.prefix(Self.refreshBatchMax))
-    return try compare(batch).then { refusals throws(APIProblem) in
+    let comparison = try nextIteration.then { () throws(APIProblem) in try compare(batch) }
+    return try comparison.then { refusals throws(APIProblem) in
       let compared = batch.prefix { $0 != refusals.firstSkipped }
       for id in compared {
         shared.refusalTotals.replace(id, with: refusals[id].flatMap(excess))

@@ -147,13 +147,15 @@ package final class PendingRequests {
     wake(wait.id)
   }
 
-  /// Begins a wait that ends when it is woken or at the deadline. The caller has just checked its
-  /// condition, and checks it again afterwards.
+  /// Begins a wait that ends when it is woken or abandoned, or at the deadline. The caller has just
+  /// checked its condition, and checks it again afterwards.
   package func begin(
     _ reason: WaitReason, on subject: WaitSubject, until deadline: Instant,
-    completion: @escaping () -> Void
+    isAbandoned: @escaping () -> Bool, completion: @escaping () -> Void
   ) {
     let wait = add(reason, deadline, (), completion)
+    wait.isAbandoned = isAbandoned
+    abandonableIDs.append(wait.id)
     wait.check = { () }
     wait.subject = subject
     subjects[subject, default: []].append(wait.id)

@@ -98,6 +98,9 @@ final class ExecutionWorker: Sendable {
     if waiterCount == 1 { _ = submit(.flush) }
   }
 
+  /// The ledger's summary. It waits for the job in progress, so read it only before `start`.
+  var summary: FinalSummary { state.withLock { $0.ledger.summary } }
+
   /// Waits for the queued jobs, except blocks: they could delay shutdown too long, and the next
   /// startup executes them.
   func stop() { queue.finish() }
