@@ -54,6 +54,15 @@ import Testing
     #expect(posts.contains { $0.body.contains(#""value":"two""#) })
   }
 
+  @Test func `a program can pass`() throws {
+    let server = try Self.server()
+    defer { server.stop() }
+    var agent = ProgramAgent(Self.settings(server, #"read line; echo '{"pass": true}'"#)) { _ in }
+    #expect(try agent.runOnce() == 3)
+    let bodies = server.requests.filter { $0.method == "POST" }.map(\.body)
+    #expect(bodies == Array(repeating: #"{"pass":true}"#, count: 3))
+  }
+
   @Test func `continues after runs that produce no answer`() throws {
     let server = try Self.server()
     defer { server.stop() }

@@ -10,6 +10,7 @@ package struct ProgramAnswer: Equatable, Sendable {
   package var reasoning: String?
   /// The author's confidence, from 0 to 1.
   package var confidence: JSONValue?
+  private var isPass = false
 
   package init(
     value: String?, content: String? = nil, reasoning: String? = nil, confidence: JSONValue? = nil
@@ -28,10 +29,18 @@ package struct ProgramAnswer: Equatable, Sendable {
     self.init(value: isShort ? text : nil, content: isShort ? nil : text)
   }
 
-  package var displayText: String { value ?? content ?? "" }
+  /// A pass, which lets a question end that waits for the agent.
+  package static var pass: ProgramAnswer {
+    var answer = ProgramAnswer(value: nil)
+    answer.isPass = true
+    return answer
+  }
+
+  package var displayText: String { isPass ? "a pass" : value ?? content ?? "" }
 
   /// The body of `POST /v1/questions/{id}/answers`.
   package var body: JSONValue {
+    if isPass { return ["pass": .bool(true)] }
     let texts = [("value", value), ("content", content), ("reasoning", reasoning)]
     let fields = texts.map { ($0, $1.map { .string($0) }) } + [("confidence", confidence)]
     return .object(
