@@ -14,7 +14,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import swarmoracle
 from fake_node import FakeNode, problem
-from swarmoracle import AsyncSwarmOracle, Reply, SwarmOracle, _outcome, _retry, _serving, _work
+from swarmoracle import AsyncSwarmOracle, Reply, SwarmOracle, _outcome, _pools, _retry, _serving, _work
 
 SECONDS = 20
 FUTURE, PAST = "2999-01-01T00:00:00.000Z", "2000-01-01T00:00:00.000Z"
@@ -329,6 +329,38 @@ class Compatibility(unittest.TestCase):
         with FakeNode(self.SETTLED) as node:
             self.assertTrue(asyncio.run(AsyncSwarmOracle(node.url).outcome("q")).settled)
             self.assertEqual([*map(query_of, node.requests)], [{"waitMilliseconds": "10000"}])
+
+    def test_outcomes_beyond_the_limit_are_polled_and_leave_room_for_a_write(self):
+        arrived, written = threading.Semaphore(0), threading.Event()
+
+        def respond(request):
+            if request["method"] == "POST":
+                return 201, {"id": "q"}
+            arrived.release()
+            written.wait(SECONDS)
+            return self.SETTLED
+
+        async def main():
+            async with AsyncSwarmOracle(node.url) as swarm:
+                outcomes = asyncio.gather(*(swarm.outcome("q") for _ in range(2 * _pools.CALLS_MAX)))
+                for _ in range(2 + _pools.OUTCOME_POLLS_MAX):
+                    await asyncio.to_thread(arrived.acquire, timeout=SECONDS)
+                await swarm.questions.ask("Is there room for a write?")
+                waits = [bool(query_of(request)) for request in node.requests if request["method"] == "GET"]
+                written.set()
+                self.assertTrue(all(outcome.settled for outcome in await outcomes))
+                return waits
+
+        with mock.patch.object(_pools, "OUTCOME_WAITS_MAX", 2), FakeNode(respond) as node:
+            self.assertCountEqual(asyncio.run(main()), [True] * 2 + [False] * _pools.OUTCOME_POLLS_MAX)
+
+    def test_a_node_that_returns_at_once_is_asked_less_and_less_often(self):
+        wait, now, pauses = _outcome.OutcomeWait("q", is_signed=False, now=0, timeout=60), 0, []
+        for _ in range(8):
+            wait.request(now)
+            pauses.append(wait.answered(swarmoracle.TentativeOutcome(self.OPEN[1]), now))
+            now += pauses[-1]
+        self.assertEqual((pauses[0], pauses[-1]), (_outcome.FIRST_PAUSE, _outcome.LONGEST_PAUSE))
 
     def test_a_node_that_cannot_wait_is_polled(self):
         with FakeNode(unknown("waitMilliseconds"), self.OPEN, self.SETTLED) as node, SwarmOracle(node.url) as swarm:

@@ -680,10 +680,14 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         """Waits until a question is settled. After `timeout` seconds it returns the tentative
         outcome instead, so check `settled` and `phase`."""
         wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
+        if self._is_closed:
+            raise ClientClosed("the client was closed")
+        pool = await self._pools.get().get()
         while True:
-            query, seconds = wait.request(time.monotonic())
             try:
-                outcome = await self.call(TentativeOutcome, "GET", wait.path, query=query, timeout=seconds)
+                async with pool.outcome_slot() as may_wait:
+                    query, seconds = wait.request(time.monotonic(), may_wait)
+                    outcome = await self.call(TentativeOutcome, "GET", wait.path, query=query, timeout=seconds)
             except SwarmOracleError as error:
                 wait.failed(error)
                 continue

@@ -30,7 +30,7 @@ class OutcomeWait:
         self._sent_at = now
         self._pause = FIRST_PAUSE
 
-    def request(self, now: float) -> tuple[dict[str, int], float]:
+    def request(self, now: float, may_wait: bool = True) -> tuple[dict[str, int], float]:
         """Returns the query and the timeout of the next call."""
         left = max(self._end - now, 0.0)
         wait = min(left, WAIT_SECONDS)
@@ -38,7 +38,7 @@ class OutcomeWait:
             # One node must not use up the time.
             wait = min(left / 2, SIGNED_WAIT_SECONDS)
         self._sent_at = now
-        self._wait_milliseconds = int(wait * 1_000) if self._can_wait else 0
+        self._wait_milliseconds = int(wait * 1_000) if self._can_wait and may_wait else 0
         if self._wait_milliseconds == 0:
             return {}, max(left, RESPONSE_SECONDS)
         return {"waitMilliseconds": self._wait_milliseconds}, max(left, wait + RESPONSE_SECONDS)

@@ -3,13 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, AsyncIterator, Mapping
+from contextlib import asynccontextmanager
 from typing import Any
 
 import httpx2
 
 CALLS_MAX = 32
 """More calls wait in a queue. At once, they would spend their timeouts on competing for the CPU."""
+OUTCOME_WAITS_MAX = 128
+"""More calls of `outcome` poll. Each wait holds a connection, and each request costs CPU for every connection."""
+OUTCOME_POLLS_MAX = 8
+"""Well below `CALLS_MAX`, so that other calls do not queue behind the polls."""
 
 
 class LoopPool:
@@ -20,11 +25,20 @@ class LoopPool:
         self.slots = asyncio.Semaphore(CALLS_MAX)
         self.responded_at = 0.0
         """When a call last got a response, in `time.monotonic`."""
+        self._outcome_waits = asyncio.Semaphore(OUTCOME_WAITS_MAX)
+        self._outcome_polls = asyncio.Semaphore(OUTCOME_POLLS_MAX)
         self._guard = self._closing()
 
     async def open(self) -> None:
         """Has the loop close the connections before it ends, as it does with every async generator."""
         await anext(self._guard)
+
+    @asynccontextmanager
+    async def outcome_slot(self) -> AsyncIterator[bool]:
+        """Holds a slot for one request of `outcome`, and yields whether that may wait at the node."""
+        may_wait = not self._outcome_waits.locked()
+        async with self._outcome_waits if may_wait else self._outcome_polls:
+            yield may_wait
 
     async def _closing(self) -> AsyncGenerator[None, None]:
         try:
