@@ -3,6 +3,7 @@
     Tests/Clients/suite.sh EXECUTABLE workers [CLASS...]
 """
 
+import json
 import os
 import subprocess
 import sys
@@ -14,7 +15,9 @@ from unittest import mock
 
 import swarmoracle
 from local_cluster import PROGRAM, eventually
+from swarmoracle._retry import Call
 from swarmoracle._signing.call import SignedCall
+from swarmoracle._work import CALLS_MAX
 
 QUESTIONS = int(os.environ.get("QUESTIONS", 300))
 SECONDS = 180
@@ -206,6 +209,22 @@ class Signed(Case):
         self.addCleanup(process.kill)
         self.assertEqual(self.asker.outcome(question, timeout=SECONDS).winner, "b")
         self.assertEqual((process.stop(), process.calls), (0, []))
+
+    def test_a_node_that_rejects_the_read_of_the_question_causes_no_pass(self):
+        question, function = self.ask(1, respondents=self.respondents[:1]), mock.Mock(return_value="b")
+        _, [journal] = self.credentials(0)
+        answered, rejections = Call.answered, iter(range(CALLS_MAX * len(self.cluster.urls)))
+        problem = json.dumps({"type": "/problems/invalid", "detail": "a lie"}).encode()
+
+        def reject(call, status, headers, body, now):
+            if call.path.endswith(f"/questions/{question}") and next(rejections, None) is not None:
+                return answered(call, 422, headers, problem, now)
+            return answered(call, status, headers, body, now)
+
+        with mock.patch.object(Call, "answered", reject):
+            with self.agents[0].serve(function, journal=journal, background=True):
+                [answer] = eventually(lambda: list(self.asker.answers.list(question)))
+        self.assertEqual((answer.value, function.call_count), ("b", 1))
 
     def test_calls_that_overlap_sign_one_statement(self):
         question, both = self.ask(1, respondents=self.respondents[:1]), threading.Barrier(2)

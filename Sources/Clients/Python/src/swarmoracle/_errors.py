@@ -12,6 +12,9 @@ from ._model import Model
 if TYPE_CHECKING:
     from ._generated import ErrorKind, Problem
 
+INVALID_KINDS = ("invalid", "malformed-json", "payload-too-large")
+"""The kinds of error that blame the request."""
+
 
 class SwarmOracleError(Exception):
     """The base class of all SDK errors."""

@@ -10,7 +10,7 @@ from collections.abc import Iterable, Mapping
 from datetime import datetime
 from typing import Any
 
-from ._errors import SwarmOracleError
+from ._errors import INVALID_KINDS, SwarmOracleError
 from ._generated import Answer, DebateRound, Question
 from ._values import request_body, text_of
 
@@ -134,7 +134,7 @@ class Failure(enum.Enum):
 
     @staticmethod
     def of(error: SwarmOracleError) -> Failure:
-        if error.kind in ("invalid", "malformed-json", "payload-too-large"):
+        if error.kind in INVALID_KINDS:
             return Failure.INVALID
         if error.kind in _OVERTAKEN_KINDS:
             return Failure.OVERTAKEN

@@ -9,7 +9,7 @@ from uuid import UUID
 
 from nacl.signing import SigningKey
 
-from .._errors import SwarmOracleError
+from .._errors import INVALID_KINDS, SwarmOracleError, VerificationFailure
 from .._retry import REGISTERED_KEYS, Nodes
 from .._values import request_body
 from . import statements
@@ -158,7 +158,13 @@ class SignedCall(Reads):
 
     def _act(self, action: str, subject: UUID, body: Fields) -> Steps[Fields]:
         """Returns a statement about a question."""
-        view = yield from self.failing_over(lambda: self.question(subject))
+        try:
+            view = yield from self.failing_over(lambda: self.question(subject))
+        except SwarmOracleError as error:
+            # The read is valid. A caller that believed otherwise would blame its answer, and sign another.
+            if error.kind not in INVALID_KINDS:
+                raise
+            raise VerificationFailure(f"a node has rejected a valid read: {error}") from error
         fields = decode(view["statement"], *QUESTION_TAGS) | {"agent": self.key.id}
         if action == "answers":
             slot, tag = answer_slot(subject), 28 if view["mode"] == "bft" else 25
