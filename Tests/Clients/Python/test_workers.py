@@ -128,6 +128,13 @@ class Answers(Case):
             self.assertEqual([self.posted()[1], self.posted()[1]], [{"value": "a"}, {"pass": True}])
         self.assertIn("KeyError: 'first'", logs.output[0])
 
+    def test_a_cancellation_within_the_function_counts_as_a_failure(self):
+        with self.assertLogs("swarmoracle.worker") as logs:
+            self.serve(*[asyncio.CancelledError()] * 3)
+            self.node.add(item("q"))
+            self.assertEqual(self.posted()[1], {"pass": True})
+        self.assertEqual(sum("CancelledError" in line for line in logs.output), 3)
+
     def test_an_answer_that_the_node_rejects_counts_as_a_failure(self):
         self.node.scripts["answers"] = [problem("invalid", 422)] * 3
         function = self.serve("a", "b", "c", "unused")

@@ -256,7 +256,10 @@ class Serving:
             call = _start(self._function, question)
             try:
                 return body_of(await call)
-            except Exception:
+            except (Exception, asyncio.CancelledError):
+                # A function that awaits a cancelled task has failed, whereas a cancelled job must end.
+                if (task := asyncio.current_task()) is not None and task.cancelling():
+                    raise
                 LOG.exception("%s: the function failed (call %d of %d)", job, job.calls, CALLS_MAX)
             except (SystemExit, KeyboardInterrupt) as error:
                 self._fail(error)
