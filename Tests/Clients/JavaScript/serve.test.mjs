@@ -8,7 +8,8 @@ import { tmpdir } from "node:os";
 import { text as readText } from "node:stream/consumers";
 import { describe, mock, test } from "node:test";
 import { Journal, answerSlot } from "../../../Sources/Clients/JavaScript/signing/journal.js";
-import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+import { SwarmOracle, SwarmOracleError } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+import { persist } from "../../../Sources/Clients/JavaScript/worker/retry.js";
 
 const never = new Promise(() => {});
 const problem = (kind, status, fields) => [status, { type: `/problems/${kind}`, detail: "because", ...fields }];
@@ -155,6 +156,15 @@ describe("a worker", { concurrency: true }, () => {
   });
 });
 
+test("no pause follows a request that failed after a long time", async (t) => {
+  let now = 0;
+  t.mock.method(performance, "now", () => (now += 30_000));
+  const timers = t.mock.method(globalThis, "setTimeout");
+  const request = t.mock.fn(() => 7, () => Promise.reject(new SwarmOracleError("unreachable", "")), { times: 2 });
+  assert.equal(await persist(request, "polling", new AbortController().signal), 7);
+  assert.equal(timers.mock.callCount(), 0);
+});
+
 describe("a worker in a debate", () => {
   const own = { agent: "ada", value: "7", reasoning: "I counted." };
   const revised = { agent: "bob", value: "9", reasoning: "I counted again." };
@@ -251,6 +261,11 @@ describe("a client", { concurrency: true }, () => {
 
   test("returns the tentative outcome if a wait outlasts the timeout", async (t) => {
     const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? never : open) });
+    assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
+  });
+
+  test("returns the tentative outcome if a proxy cuts its waits short", async (t) => {
+    const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? [504, ""] : open) });
     assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
   });
 

@@ -1,12 +1,14 @@
 """`serve` and `outcome` against a fake node."""
 
 import asyncio
+import itertools
 import logging
 import queue
 import signal
 import subprocess
 import sys
 import threading
+import time
 import unittest
 from collections import defaultdict
 from unittest import mock
@@ -158,6 +160,14 @@ class Answers(Case):
         self.assertCountEqual([self.posted()[1], self.posted()[1]], [{"value": "a"}, {"value": "b"}])
         self.assertEqual(function.call_count, 2)
         self.assertIn("q10", [query_of(poll).get("except") for poll in self.node.sent("GET", "/work")])
+
+    def test_no_pause_follows_a_poll_that_failed_after_a_long_time(self):
+        clock = self.enterContext(mock.patch.object(_serving, "time", wraps=time))
+        clock.monotonic.side_effect = itertools.count(step=_work.LONGEST_PAUSE)
+        self.node.scripts["work"] = [(*problem("internal", 500), {"Retry-After": "30"})] * 3
+        self.node.add(item("q"))
+        self.serve("a")
+        self.assertEqual(self.posted()[1], {"value": "a"})
 
     def test_a_refused_poll_raises(self):
         for kind, status in ("unauthenticated", 401), ("forbidden", 403), ("not-found", 404):

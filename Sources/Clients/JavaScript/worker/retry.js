@@ -35,13 +35,16 @@ export function failureOf(error) {
  * @param {number} deadline In Unix milliseconds. @returns {Promise<T>} */
 export async function persist(request, purpose, stopped, deadline = Infinity) {
   for (let failures = 1; ; failures++) {
+    const beganAt = performance.now();
     try {
       return await request();
     } catch (error) {
       if (failureOf(error) !== "transient" || stopped.aborted || Date.now() > deadline) throw error;
       log(`${purpose}: ${error}; retrying`);
+      // The attempt counts as a pause: behind a proxy that cuts long polls short, every idle one fails.
+      const pause = beganAt + backoff(failures, error) - performance.now();
       // A stop cuts the pause short, and leaves one more attempt.
-      await sleep(backoff(failures, error), stopped);
+      await sleep(pause, stopped);
     }
   }
 }

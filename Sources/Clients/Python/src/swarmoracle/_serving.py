@@ -120,6 +120,7 @@ class Serving:
         """Repeats a request while its errors are transient, for a job until its deadline."""
         failures = 0
         while True:
+            began_at = time.monotonic()
             try:
                 return await request()
             except SwarmOracleError as error:
@@ -129,7 +130,8 @@ class Serving:
                 LOG.warning("%s: %s; retrying", job or "asking for work", error)
                 self.started.set()
                 failures += 1
-                await self._pause(backoff(failures, error))
+                # The attempt counts as a pause: behind a proxy that cuts long polls short, every idle one fails.
+                await self._pause(began_at + backoff(failures, error) - time.monotonic())
 
     # Intake
 
