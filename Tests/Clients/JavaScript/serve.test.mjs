@@ -107,6 +107,17 @@ describe("a worker", { concurrency: true }, () => {
     assert.ok(warn.mock.calls.some(({ arguments: [, , error] }) => error?.message === "the model is down"));
   });
 
+  test("stops many jobs that pause, without a warning of a leak", async (t) => {
+    const onWarning = t.mock.fn();
+    process.on("warning", onWarning);
+    t.after(() => process.off("warning", onWarning));
+    const node = await mockNode(t, Array.from({ length: 20 }, (_, number) => item(`q${number}`)));
+    const answer = t.mock.fn(() => assert.fail("the model is down"));
+    node.on("GET work", ({ query }) => query.except && node.emit("busy"));
+    await serve(node, answer, { concurrency: 21 }, "busy");
+    assert.deepEqual([onWarning.mock.callCount(), node.sent("POST answers")], [0, []]);
+  });
+
   const failures = { "no-finality": 503, "outcome-unknown": 504, "too-many-writes": 429, "not-found": 404 };
   for (const [kind, status] of Object.entries(failures)) {
     test(`resubmits its result after ${kind}, without a pass or another call`, async (t) => {

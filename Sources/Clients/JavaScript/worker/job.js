@@ -11,8 +11,7 @@ import { backoff, failureOf, log, persist, sleep } from "./retry.js";
  * @property {string} id
  * @property {import("../swarmoracle.js").SwarmOracle} client
  * @property {import("../swarmoracle.js").AnswerFunction} answer
- * @property {import("../signing/journal.js").Journal} [journal] Present with a signing key.
- * @property {AbortSignal} stopped */
+ * @property {import("../signing/journal.js").Journal} [journal] Present with a signing key. */
 
 // The calls of the function for one item, after which the worker passes.
 const callsMax = 3;
@@ -20,6 +19,8 @@ const callsMax = 3;
 /** An answer, or a round of a debate. It keeps its reply, so that no failure of a node costs another call. */
 export class Job {
   #agent;
+  // Not the worker's signal: Node warns of a leak if more than ten jobs listen to one.
+  #stop = new AbortController();
   #calls = 0;
   #runs = 0;
   /** @type {Body | undefined} */
@@ -39,6 +40,11 @@ export class Job {
     return round > 0 ? `question ${question.id}, round ${round}` : `question ${question.id}`;
   }
 
+  /** Cuts its pauses short, and has it call the function no more. */
+  stop() {
+    this.#stop.abort();
+  }
+
   /** Does the item, or gives up. Throws only fatal errors.
    * @param {WorkItem} item As it is listed now: a round can be extended. */
   async run(item) {
@@ -48,7 +54,7 @@ export class Job {
     try {
       await (item.round > 0 ? this.#debate() : this.#deliver((reply) => this.#answer(reply)));
     } catch (error) {
-      if (error === this.#agent.stopped.reason) return;
+      if (error === this.#stop.signal.reason) return;
       if (failureOf(error) === "fatal") throw error;
       if (failureOf(error) !== "overtaken") log(`${this}: gave up: ${error}`);
     } finally {
@@ -114,7 +120,8 @@ export class Job {
 
   /** @param {Debate} [debate] */
   async #call(debate) {
-    const { answer, stopped } = this.#agent;
+    const { answer } = this.#agent;
+    const stopped = this.#stop.signal;
     const { question, round, endsAt } = this.item;
     while (this.#calls < callsMax) {
       if (this.#calls > 0) await sleep(backoff(this.#calls), stopped);
@@ -135,7 +142,7 @@ export class Job {
   /** @template T
    * @param {() => Promise<T>} request */
   #persist(request) {
-    return persist(request, String(this), this.#agent.stopped, Date.parse(this.item.endsAt));
+    return persist(request, String(this), this.#stop.signal, Date.parse(this.item.endsAt));
   }
 }
 

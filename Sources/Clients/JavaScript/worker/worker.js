@@ -58,6 +58,7 @@ export class Worker {
   /** Takes no more work. `run` returns when the jobs in progress have ended. */
   stop() {
     this.#stop.abort();
+    for (const job of this.#jobs.values()) job.stop();
   }
 
   /** Works until it is stopped, or an error is fatal.
@@ -70,7 +71,7 @@ export class Worker {
     let sharing;
     try {
       const id = signer?.agent ?? (await this.#persist(() => this.#client.agents.me({ signal: stopped }))).id;
-      const agent = { id, client: this.#client, answer: this.#answer, journal: signer?.journal, stopped };
+      const agent = { id, client: this.#client, answer: this.#answer, journal: signer?.journal };
       const lock = `workers/${id}/${this.#categories.join("+") || "all"}/${suffix}`;
       const attempted = new AbortController();
       sharing = this.#share(lock, () => attempted.abort(), release.signal);
@@ -106,17 +107,19 @@ export class Worker {
 
   /** @param {Agent} agent @param {string} lock */
   async #poll(agent, lock) {
+    const stopped = this.#stop.signal;
     const sentAt = performance.now();
     const { work } = await this.#persist(() => this.#client.questions.work("me", {
       ...this.#query(agent.journal ? signedPollMilliseconds : pollMilliseconds),
       categories: this.#categories.length > 0 ? this.#categories : undefined,
       worker: lock,
-      signal: agent.stopped,
+      signal: stopped,
     }));
+    if (stopped.aborted) return;
     let hasStarted = false;
     for (const item of work) hasStarted = this.#start(item, agent) || hasStarted;
     // A node that does not wait must not be asked in a busy loop.
-    if (!hasStarted) await sleep(sentAt + firstPauseMilliseconds - performance.now(), agent.stopped);
+    if (!hasStarted) await sleep(sentAt + firstPauseMilliseconds - performance.now(), stopped);
   }
 
   /** Asks for an item for each free slot, other than those that are running or resting.
