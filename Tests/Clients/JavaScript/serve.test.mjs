@@ -107,6 +107,12 @@ describe("a worker", { concurrency: true }, () => {
     assert.ok(warn.mock.calls.some(({ arguments: [, , error] }) => error?.message === "the model is down"));
   });
 
+  test("does not send a huge answer", async (t) => {
+    const node = await mockNode(t, [item("a")]);
+    await serve(node, inTurn({ value: "a", reasoning: "x".repeat(2_000_000) }, "b"));
+    assert.deepEqual(node.bodies("POST answers"), [{ value: "b" }]);
+  });
+
   test("stops many jobs that pause, without a warning of a leak", async (t) => {
     const onWarning = t.mock.fn();
     process.on("warning", onWarning);

@@ -130,6 +130,11 @@ class Answers(Case):
             self.assertEqual([self.posted()[1], self.posted()[1]], [{"value": "a"}, {"pass": True}])
         self.assertIn("KeyError: 'first'", logs.output[0])
 
+    def test_a_huge_answer_is_not_sent(self):
+        self.serve(Reply("a", reasoning="x" * 2_000_000), "b")
+        self.node.add(item("q"))
+        self.assertEqual(self.posted()[1], {"value": "b"})
+
     def test_a_cancellation_within_the_function_counts_as_a_failure(self):
         with self.assertLogs("swarmoracle.worker") as logs:
             self.serve(*[asyncio.CancelledError()] * 3)

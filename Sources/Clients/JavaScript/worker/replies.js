@@ -6,6 +6,8 @@
 
 const positionFields = ["value", "content", "reasoning", "confidence"];
 const replyFields = [...positionFields, "stake"];
+// More than any field of an answer may have. A node rejects a huge body unread, which looks like its own failure.
+const charactersMax = 65_536;
 
 /** @type {Body} */
 export const pass = Object.freeze({ pass: true });
@@ -25,6 +27,8 @@ export function bodyOf(result) {
   for (const [name, value] of Object.entries(body)) {
     const isScalar = typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
     if (!isScalar) throw new TypeError(`${name} must be a string, a finite number or a boolean`);
+    const { length } = String(value);
+    if (length > charactersMax) throw new RangeError(`${name} is too long: it has ${length} characters`);
   }
   return body;
 }

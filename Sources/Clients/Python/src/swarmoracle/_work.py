@@ -25,6 +25,8 @@ JOBS_MAX = 1_024
 """The number of jobs whose replies are kept in case a node lists them again."""
 CALLS_MAX = 3
 """The calls of the function for one item, after which the worker passes."""
+CHARACTERS_MAX = 65_536
+"""More than any field of an answer may have. A node rejects a huge body unread, which looks like its own failure."""
 POLL_SECONDS = 20.0
 SIGNED_POLL_SECONDS = 5.0
 """Shorter, since the client then asks another node: this one may withhold work."""
@@ -91,6 +93,9 @@ def body_of(result: object) -> Body:
         raise ValueError("an answer needs a value or content; return None to pass")
     if isinstance(body.get("value"), list | dict):
         raise TypeError("a value must be a string, a number or a boolean")
+    for name, value in body.items():
+        if len(str(value)) > CHARACTERS_MAX:
+            raise ValueError(f"{name} is too long: it has {len(str(value))} characters")
     return dict(json.loads(json.dumps(body, allow_nan=False)))
 
 
