@@ -37,6 +37,9 @@ const tryMilliseconds = 8_000;
 const waitMillisecondsMax = 60_000;
 // The longest wait for an outcome in one request. A node that hangs is noticed only after it.
 const outcomeWaitMilliseconds = 10_000;
+// More calls of `outcome` poll, a few at a time, so that they leave the node connections for other calls.
+const outcomeWaitsMax = 128;
+const outcomePollsMax = 8;
 // Shorter, since a signing client then asks another node: this one may withhold the verdict.
 const signedWaitMilliseconds = 5_000;
 // The latest protocol version whose questions a signing client can verify.
@@ -86,6 +89,8 @@ export class SwarmOracle {
   #leaseMilliseconds;
   // What waits at present; and, once the client was closed, the error that says so.
   #limits = new Set();
+  #outcomeWaits = new Semaphore(outcomeWaitsMax);
+  #outcomePolls = new Semaphore(outcomePollsMax);
   #closed;
   // The origins whose certificates need SSL_CERT_FILE.
   #privateOrigins = new Set();
@@ -279,8 +284,11 @@ export class SwarmOracle {
     const end = performance.now() + timeout;
     let waitsAtNode = true;
     for (let pause = 250; ; pause = Math.min(pause * 1.5, 2_000)) {
+      const mayWait = this.#outcomeWaits.isAvailable;
+      const slots = mayWait ? this.#outcomeWaits : this.#outcomePolls;
+      await slots.acquire(signal);
       const sentAt = performance.now();
-      const wait = waitsAtNode ? Math.floor(this.#outcomeWait(end - sentAt)) : 0;
+      const wait = waitsAtNode && mayWait ? Math.floor(this.#outcomeWait(end - sentAt)) : 0;
       const options = { signal, timeout: Math.max(end - sentAt, 0) + 1_000 };
       if (wait > 0) options.waitMilliseconds = wait;
       let outcome;
@@ -292,6 +300,8 @@ export class SwarmOracle {
         if (!(wait > 0 && (mayBeWaiting || rejectsParameter(error, "waitMilliseconds")))) throw error;
         waitsAtNode = false;
         continue;
+      } finally {
+        slots.release();
       }
       const now = performance.now();
       // Nodes of version 0.7 and earlier do not say whether a question is settled.
@@ -1015,6 +1025,46 @@ class Tries {
     this.node = next;
     const wait = Math.max(this.ready[next] - now, 0);
     return wait < this.left(now) ? wait : null;
+  }
+}
+
+/** A number of slots, granted in the order of the requests. */
+class Semaphore {
+  #free;
+  #waiters = new Set();
+
+  constructor(count) {
+    this.#free = count;
+  }
+
+  get isAvailable() {
+    return this.#free > 0;
+  }
+
+  async acquire(signal) {
+    signal?.throwIfAborted();
+    if (this.isAvailable) {
+      this.#free -= 1;
+      return;
+    }
+    await new Promise((resolve, reject) => {
+      const grant = () => {
+        signal?.removeEventListener("abort", leave);
+        resolve();
+      };
+      const leave = () => {
+        this.#waiters.delete(grant);
+        reject(signal.reason);
+      };
+      signal?.addEventListener("abort", leave, { once: true });
+      this.#waiters.add(grant);
+    });
+  }
+
+  release() {
+    const [grant] = this.#waiters;
+    if (this.#waiters.delete(grant)) grant();
+    else this.#free += 1;
   }
 }
 

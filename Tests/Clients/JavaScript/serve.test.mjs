@@ -281,6 +281,23 @@ describe("a client", { concurrency: true }, () => {
     assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
   });
 
+  test("waits at the node for 128 outcomes, and polls for the others in turn", async (t) => {
+    const node = await mockNode(t, [], {
+      "GET consensus": () => (node.requests.length <= 136 ? released.then(() => settled) : settled),
+    });
+    const released = once(node, "released");
+    node.on("GET consensus", () => node.requests.length === 136 && node.emit("full"));
+    const outcomes = Array.from({ length: 150 }, () => node.client.outcome("q"));
+    const stop = new AbortController();
+    const queued = node.client.outcome("aborted", { signal: stop.signal });
+    await once(node, "full");
+    stop.abort();
+    await assert.rejects(queued, { name: "AbortError" });
+    node.emit("released");
+    assert.ok((await Promise.all(outcomes)).every((outcome) => outcome.settled));
+    assert.deepEqual([node.requests.length, parameters(node, "waitMilliseconds").filter(Boolean).length], [150, 128]);
+  });
+
   test("returns the tentative outcome if a proxy cuts its waits short", async (t) => {
     const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? [504, ""] : open) });
     assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
