@@ -223,9 +223,10 @@ package struct ClusterReport: Sendable {
   /// Whether a leader responded: only it knows which nodes were removed.
   var hasLeader: Bool { nodes.contains { $0.role == "leader" } }
 
-  /// Whether the leader or the node itself says that it was removed.
+  /// Whether the leader says that a node was removed, or without one the node itself. A restored
+  /// node says so until it has caught up.
   func isRemoved(_ node: Node) -> Bool {
-    if let status = node.status, status.isRemoved { return true }
+    if !hasLeader, let status = node.status, status.isRemoved { return true }
     return removed.contains(node.node.id)
   }
 
