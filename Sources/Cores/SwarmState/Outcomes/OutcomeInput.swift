@@ -24,7 +24,7 @@ package struct OutcomeInput: Sendable {
   /// The statistics from all ground truth, including this question's.
   let statistics: AccuracyStatistics
   /// The update from this question's own ground truth, if any.
-  let accuracyUpdate: AccuracyUpdate?
+  private(set) var accuracyUpdate: AccuracyUpdate?
   /// The index of the question's choice list in the statistics, if it has one.
   let list: UInt32?
   let agents: ChunkedList<AgentEntry>
@@ -40,6 +40,8 @@ package struct OutcomeInput: Sendable {
   fileprivate(set) var finalRecords = FinalRecords()
   /// Whether `finalRecords` count this question's ground truth.
   fileprivate(set) var isVerifiedInLedger = false
+  /// The ledger's ground truth, if the live tables have graded the answers by another.
+  fileprivate var rivalTruth: AnswerKey?
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
   package var isEvicted: Bool { if case .storage = location { true } else { false } }
@@ -84,6 +86,19 @@ package struct OutcomeInput: Sendable {
     input.isVerifiedInLedger = isVerified
     input.finalRecords = records
     input.version.finalRecords = records.revision
+    return input
+  }
+
+  /// Returns a copy whose answers are graded as in the ledger, which has another ground truth.
+  package func graded(by truth: AnswerKey) -> OutcomeInput {
+    var input = self
+    input.rivalTruth = truth
+    input.accuracyUpdate = accuracyUpdate.map {
+      let index = posted.choiceKeys.firstIndex(of: truth) ?? Int($0.truth)
+      return AccuracyUpdate(
+        topic: $0.topic, list: $0.list, truth: UInt8(index), tracksErrors: $0.tracksErrors,
+        number: $0.number.map { _ in truth })
+    }
     return input
   }
 
@@ -137,6 +152,11 @@ package struct OutcomeInput: Sendable {
       answers.list.removeAll { refusals.contains(agents[Int($0.agent)].agent) }
     }
     substitutes.add(to: &answers)
+    guard let rivalTruth else { return answers }
+    for index in answers.list.indices where answers.list[index].standing.contains(.resolved) {
+      answers.list[index].standing.remove(.correct)
+      if answers.list[index].key == rivalTruth { answers.list[index].standing.insert(.correct) }
+    }
     return answers
   }
 
@@ -327,7 +347,7 @@ package struct CountedAnswers: Sendable {
     let key: AnswerKey
     /// A fingerprint of its spelling, see `AnswerSpelling`.
     let spelling: UInt16
-    let standing: AnswerStanding
+    var standing: AnswerStanding
     let words: AnswerWords?
     /// The raw time of its stamp.
     let time: UInt64

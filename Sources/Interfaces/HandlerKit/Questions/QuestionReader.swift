@@ -121,7 +121,11 @@ package struct QuestionReader: TableReader {
     input = input.without(refusals)
     let records = backend.finalSummary.records
     guard records.hasDiverged, !hasDecision(on: id) else { return input }
-    return input.weighed(by: records, isVerified: ledgerLifecycle(of: id)?.phase == .verified)
+    let lifecycle = ledgerLifecycle(of: id)
+    let truth = lifecycle?.phase == .verified ? lifecycle?.winner : nil
+    input = input.weighed(by: records, isVerified: truth != nil)
+    guard let truth, truth != posted(id)?.resolution?.key else { return input }
+    return input.graded(by: truth)
   }
 
   /// Looks up what the refusals in memory do not tell about a question without a stored decision.
