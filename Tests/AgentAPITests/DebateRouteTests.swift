@@ -288,6 +288,7 @@ struct QuestionPhaseTests {
       .integer(0), .integer(Int64(ResultCode.notAllowed.rawValue)), .bytes([]),
     ]
     http.finality.rows.append(Row(Ledger.refusedSchema, refusal))
+    http.finality.hasExecutedAll = true
     #expect(phases(question) == ["CLOSED"] && http.get(path).json["resolution"] == .null)
     #expect(listed("phase=CLOSED") == [question] && listed("phase=VERIFIED") == [])
   }

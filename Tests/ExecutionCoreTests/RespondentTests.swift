@@ -39,6 +39,8 @@ private struct QuestionFixture {
 
   /// Lets the answer window or the debate round expire.
   mutating func timeOut() throws {
+    // A gap between blocks in a round's first second would count as a stall, and extend it.
+    for _ in 0..<3 { try history.tick(at: now + 500) }
     let ends = try lifecycle.ends
     try history.tick(at: ends + 1_000)
   }

@@ -11,7 +11,8 @@ struct StatementVersionTests {
     let genesis = SwarmGenesis(
       cluster: ClusterID(digest: .zero), name: "signed",
       nonce: SwarmGenesis.nonce(admin: AgentID(high: 0, low: 1)),
-      protocolVersion: ProtocolVersion.latest, validators: [NodeID(key: .zero)])
+      protocolVersion: ProtocolVersion.latest,
+      validators: (1...4).map { NodeID(key: Digest(words: $0, 0, 0, 0)) }, followsHosts: false)
     return APIClient(
       endpoints: [node.url], token: AgentKey(genesis, token: "token", seed: .zero).text)
   }
@@ -22,7 +23,7 @@ struct StatementVersionTests {
       guard request.parameter("statementVersion") == nil else {
         return (422, #"{"detail": "query.statementVersion: is not a known parameter"}"#)
       }
-      let event = "id: 1\nevent: consensus:tentative\ndata: {\"id\": \"e\"}\n\n"
+      let event = "id: 1\nevent: of:a-later-release\ndata: {\"id\": \"e\"}\n\n"
       return (200, path == "/v1/events" ? event : #"{"questions": []}"#)
     }
     defer { node.stop() }

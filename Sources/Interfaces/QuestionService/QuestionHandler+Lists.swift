@@ -7,6 +7,17 @@ internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
+/// A request for one page of a list of questions.
+private struct Listing {
+  let filter: QuestionFilter
+  let range: PageRange
+  /// The position from which a subscriber misses nothing after the page.
+  let eventsAfter: SwarmPosition
+
+  /// Whether the index in memory has its questions. An ID prefix is faster in SQL.
+  var isOfOpenQuestions: Bool { filter.conditions.isInProgress && filter.idPrefix == nil }
+}
+
 /// The rows that may belong to one page of a list of questions, newest first.
 private struct Candidates {
   /// Decodes one row, so that a page pays only for those that it tests.
@@ -26,46 +37,34 @@ extension QuestionHandler {
   /// The rows that one page tests, if the source cannot apply the whole filter.
   private static let testedRowsMax = 200
 
+  private typealias Response = Deferred<SubscribablePage<QuestionView>>
+
   func listQuestions(
     _ request: QuestionsRequest
   ) throws(APIProblem) -> Deferred<SubscribablePage<QuestionView>> {
-    let eventsAfter = feedPosition
     let filter = try QuestionFilter(request, caller: context.credentials.agent)
     let range = try PageRange(
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
-    return try page(filter, range, after: range.after, batch: 0).map {
-      SubscribablePage(page: $0, eventsAfter: eventsAfter)
-    }
+    let listing = Listing(filter: filter, range: range, eventsAfter: feedPosition)
+    guard listing.isOfOpenQuestions else { return try storedPage(listing) }
+    let count = filter.search == nil ? range.limit + 1 : Self.testedRowsMax
+    return try openPage(listing, after: range.after, testing: count)
   }
 
-  /// Returns the page after a cursor. It tests at least `batch` open questions at once.
-  private func page(
-    _ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?, batch: Int
-  )
-    throws(APIProblem) -> Deferred<Page<QuestionView>>
-  {
-    let isInProgress = filter.conditions.isInProgress && filter.idPrefix == nil
-    let source =
-      isInProgress
-      ? try openCandidates(filter, range, after: cursor, batch: batch)
-      : try storedCandidates(filter, range, after: cursor)
-    return try source.then { candidates throws(APIProblem) in
-      let (matches, last) = try matches(among: candidates, filter, range)
-      return try computeProgress(matches.map(\.live)).then { states throws(APIProblem) in
-        let views = zip(matches, states).filter {
-          lists($1, filter.conditions, at: range.asOfMilliseconds)
-        }.map { view(of: $0.row, $1) }
-        guard let last else { return .now(Page(views, next: nil)) }
-        let time = Int64(bitPattern: last.stamp.time.raw)
-        // An empty page would tell a client that reads only one that there is no work.
-        if views.isEmpty, isInProgress {
-          return try nextIteration.then { () throws(APIProblem) in
-            try page(
-              filter, range, after: (time, last.posting.question.bytes), batch: Self.testedRowsMax)
-          }
-        }
-        return .now(Page(views, next: range.next(time, last.posting.question)))
+  private func page(_ listing: Listing, of candidates: Candidates) throws(APIProblem) -> Response {
+    let (matches, last) = try matches(among: candidates, listing.filter, listing.range)
+    return try computeProgress(matches.map(\.live)).then { states throws(APIProblem) in
+      let views = zip(matches, states).filter {
+        lists($1, listing.filter.conditions, at: listing.range.asOfMilliseconds)
+      }.map { view(of: $0.row, $1) }
+      // An empty page would tell a client that reads only one that there is no work.
+      if views.isEmpty, listing.isOfOpenQuestions, let last {
+        return try continueOpenPage(listing, after: last.posting.question, last.stamp)
       }
+      let next = last.map {
+        listing.range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question)
+      }
+      return .now(SubscribablePage(page: Page(views, next: next), eventsAfter: listing.eventsAfter))
     }
   }
 
@@ -100,14 +99,10 @@ extension QuestionHandler {
     return (matches, candidates.hasMore ? last : nil)
   }
 
-  private func storedCandidates(
-    _ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?
-  )
-    throws(APIProblem) -> Deferred<Candidates>
-  {
-    let count = filter.testsRows ? Self.testedRowsMax : range.limit + 1
-    let query = Query.questions(filter.conditions, after: cursor, limit: count)
-    return try reader.rowSets([query.statement]).then { sets in
+  private func storedPage(_ listing: Listing) throws(APIProblem) -> Response {
+    let count = listing.filter.testsRows ? Self.testedRowsMax : listing.range.limit + 1
+    let query = Query.questions(listing.filter.conditions, after: listing.range.after, limit: count)
+    return try reader.rowSets([query.statement]).then { sets throws(APIProblem) in
       let rows = sets[0]
       let candidates = Candidates(
         row: { index throws(APIProblem) in
@@ -115,23 +110,23 @@ extension QuestionHandler {
             throw APIProblem(error)
           }
         }, count: rows.count, hasMore: rows.count == count)
-      guard questions.hasUnloaded else { return .now(candidates) }
+      guard questions.hasUnloaded else { return try page(listing, of: candidates) }
       let ids = rows.compactMap {
         if case .bytes(let id)? = $0.first { QuestionID(id) } else { nil }
       }
-      return questions.preload(ids, for: candidates)
+      return try questions.preload(ids, for: ()).then { () throws(APIProblem) in
+        try page(listing, of: candidates)
+      }
     }
   }
 
-  private func openCandidates(
-    _ filter: QuestionFilter, _ range: PageRange, after cursor: PageKey?, batch: Int
-  )
-    throws(APIProblem) -> Deferred<Candidates>
+  private func openPage(_ listing: Listing, after cursor: PageKey?, testing count: Int)
+    throws(APIProblem) -> Response
   {
-    let count = filter.search == nil ? max(range.limit + 1, batch) : Self.testedRowsMax
+    let conditions = listing.filter.conditions
     return try questions.indexOpenQuestions().then { () throws(APIProblem) in
       let open = questions.openQuestions(
-        matching: filter.conditions, at: range.asOfMilliseconds, after: cursor, limit: count)
+        matching: conditions, at: listing.range.asOfMilliseconds, after: cursor, limit: count)
       let ids = open.map(\.question)
       // The index may have a question whose row has expired or is postponed.
       let stored: Deferred<[QuestionRow?]> =
@@ -139,17 +134,23 @@ extension QuestionHandler {
       return try stored.then { found throws(APIProblem) in
         let rows = found.compactMap(\.self)
         if rows.isEmpty, open.count == count, let last = open.last {
-          let next = (Int64(bitPattern: last.stamp.time.raw), last.question.bytes)
-          return try nextIteration.then { () throws(APIProblem) in
-            try openCandidates(filter, range, after: next, batch: Self.testedRowsMax)
-          }
+          return try continueOpenPage(listing, after: last.question, last.stamp)
         }
-        return try answered(among: ids, by: filter.conditions.unansweredBy).then { answered in
+        return try answered(among: ids, by: conditions.unansweredBy).then { answered in
           let candidates = Candidates(
             row: { rows[$0] }, count: rows.count, hasMore: open.count == count, answered: answered)
           return questions.preload(ids, for: candidates)
-        }
+        }.then { candidates throws(APIProblem) in try page(listing, of: candidates) }
       }
+    }
+  }
+
+  private func continueOpenPage(_ listing: Listing, after id: QuestionID, _ stamp: OperationStamp)
+    throws(APIProblem) -> Response
+  {
+    let cursor = (key: Int64(bitPattern: stamp.time.raw), identifier: id.bytes)
+    return try nextIteration.then { () throws(APIProblem) in
+      try openPage(listing, after: cursor, testing: Self.testedRowsMax)
     }
   }
 

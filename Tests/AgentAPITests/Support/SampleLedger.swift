@@ -29,6 +29,8 @@ final class SampleLedger: LedgerBackend {
   /// The last height whose events have been pruned.
   var eventsPrunedHeight: UInt64 = 0
   var executedHeight: UInt64 = 4
+  /// Whether it claims every operation of a node that runs no ledger.
+  var hasExecutedAll = false
   /// Rows of the final state, besides those of the node's panels.
   var rows: [Row] = []
   /// Whether all rows of the node's ledger are served.
@@ -74,7 +76,7 @@ final class SampleLedger: LedgerBackend {
   var finalityStopReason: String? { stopReason }
 
   func hasExecuted(_ stamp: OperationStamp) -> Bool {
-    stamp.number <= node.machine.executed(stamp.lane)
+    hasExecutedAll || stamp.number <= node.machine.executed(stamp.lane)
   }
 
   var ledgerHead: LedgerHead {
