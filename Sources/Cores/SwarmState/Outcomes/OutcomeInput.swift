@@ -1,4 +1,4 @@
-internal import AnswerCore
+package import AnswerCore
 internal import Operations
 internal import Primitives
 package import Records
