@@ -295,7 +295,7 @@ export class SwarmOracle {
       try {
         outcome = await this.questions.consensus(questionId, options);
       } catch (error) {
-        // After a failover the wait starts anew, and may outlast the timeout. A proxy may cut it short.
+        // After a failover the wait restarts, and may outlast the timeout. A proxy may cut it short.
         const mayBeWaiting = error.kind === "unreachable" || passes(error);
         if (!(wait > 0 && (mayBeWaiting || rejectsParameter(error, "waitMilliseconds")))) throw error;
         waitsAtNode = false;

@@ -28,7 +28,7 @@ struct OpenQuestions {
     }
   }
 
-  /// What filters need of a question, which may itself be unloaded.
+  /// The fields that filters test, since the question itself may be unloaded.
   struct Entry: Sendable {
     /// The time for which a later page of a list still has a question that has just ended.
     private static let pagingMilliseconds: UInt64 = 600_000

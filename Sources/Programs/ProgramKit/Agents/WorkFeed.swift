@@ -96,7 +96,7 @@ package final class WorkFeed: Sendable {
         onChange()
         if !items.isEmpty || !waits { continue }
       } catch {
-        // The agent may have registered anew by the next attempt.
+        // The agent may have registered again by the next attempt.
         identity = nil
         state.update { $0.failure = error }
         onChange()

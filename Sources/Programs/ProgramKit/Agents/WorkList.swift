@@ -61,7 +61,8 @@ struct WorkList {
     let now = SystemClock.milliseconds
     exceptions = exceptions.filter { now < $0.value.expiry }
     // Without a wait, an empty result must mean that no work is left.
-    if now >= nextPoll || !waits && polled.isEmpty { try poll(for: agent) }
+    let mustConfirmEmpty = !waits && polled.isEmpty
+    if now >= nextPoll || mustConfirmEmpty { try poll(for: agent) }
     var items = takePolled(limit: limit)
     nextRequest = nextPoll
     guard items.isEmpty, now >= pollsUntil else { return items }

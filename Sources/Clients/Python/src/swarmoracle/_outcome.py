@@ -55,7 +55,7 @@ class OutcomeWait:
 
     def failed(self, error: SwarmOracleError) -> None:
         """Raises the error, unless a call that does not wait may succeed."""
-        # After a failover the next node waits anew, which can outlast the call.
+        # After a failover the next node restarts the wait, which can outlast the call.
         has_timed_out = isinstance(error, Unreachable) or passes(error)
         if self._wait_milliseconds == 0 or not (has_timed_out or rejects_parameter(error, "waitMilliseconds")):
             raise error
