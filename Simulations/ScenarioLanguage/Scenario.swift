@@ -157,6 +157,8 @@ package struct Scenario: Sendable {
   package var subscribers = 0
   /// The control plane clients.
   package var commands = Commands()
+  /// The time between two probes of a node at one level.
+  package var probeInterval = TimeSpan.milliseconds(250)
   /// The longest allowed time without an acknowledged command; `nil` for no bound.
   package var orderedGap: TimeSpan?
   /// Other bounds on the time between acknowledged writes.

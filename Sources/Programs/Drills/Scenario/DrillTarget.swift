@@ -14,7 +14,11 @@ struct DrillTarget: Sendable {
   var authorityFile: String?
   /// Whether clients may bypass `HTTPConnection` and open sockets of their own.
   var allowsPlainConnections = false
+  /// The nodes that do not exist until a `join`. Node 0 is never one of them.
+  var joiners: Set<Int> = []
 
+  /// The nodes that are members from the start.
+  var founders: [Int] { ids.indices.filter { !joiners.contains($0) } }
   /// The token that may register agents and read the swarm.
   var adminToken: String { scratch?.adminToken ?? operatorToken }
   /// The swarm's address at each node.
