@@ -615,7 +615,7 @@ let testTargets: [Target] = [
       "ExecutionCore", "SnapshotCore", "Configuration", "Archives", "MemoryStorage", "Database",
       "LedgerStorage", "Operations", "Platform",
     ], exclude: ["Golden"]),
-  tests("ScenarioLanguageTests", ["Primitives", "ScenarioLanguage"]),
+  tests("ScenarioLanguageTests", ["Histories", "Primitives", "ScenarioLanguage"]),
   tests(
     "SimulatorTests",
     [
@@ -671,7 +671,9 @@ let testTargets: [Target] = [
       "Benchmarks", "LoadKit", "ProgramKit", "Primitives", "JSONText",
       "ScenarioLanguage", "Database", "ProgramTestKit",
     ]),
-  tests("DrillsTests", ["Drills", "Histories", "ScenarioLanguage", "ProgramTestKit", "JSONText"]),
+  tests(
+    "DrillsTests",
+    ["Drills", "Histories", "ScenarioKit", "ScenarioLanguage", "ProgramTestKit", "JSONText"]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration", "Platform"]),
   tests(
     "ModelAgentsTests",

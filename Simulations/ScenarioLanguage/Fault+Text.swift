@@ -2,68 +2,76 @@ internal import Primitives
 
 extension Fault {
   /// The fault in scenario file syntax.
-  package var label: String {
-    switch self {
-    case .partition(let groups): "partition " + groups.map(Fault.list).joined(separator: " | ")
-    case .isolate(let node): "isolate \(node + 1)"
-    case .isolateLeader: "isolate leader"
-    case .isolateFollower: "isolate follower"
-    case .crashLeader(let duration): "crash leader for \(Fault.text(duration))"
-    case .pauseLeader(let duration): "pause leader for \(Fault.text(duration))"
-    case .wipeLeader(let duration): "wipe leader for \(Fault.text(duration))"
-    case .cutLeader(let isOutbound): "cut \(Fault.direction(isOutbound))"
-    case .clogLeader(let isOutbound, let duration):
-      "clog \(Fault.direction(isOutbound)) for \(Fault.text(duration))"
-    case .wipe(let node, let duration): "wipe \(node + 1) for \(Fault.text(duration))"
-    case .corrupt(let node): "damage \(node + 1)"
-    case .failSync(let node, let duration): "fail sync \(node + 1) for \(Fault.text(duration))"
-    case .setRole(let node, let role): "role \(node + 1) \(role)"
-    case .remove(let node): "remove \(node + 1)"
-    case .transfer: "transfer"
-    case .changeValidators(let added, let removed):
-      "validators" + (added.isEmpty ? "" : " add \(Fault.list(added))")
-        + (removed.isEmpty ? "" : " remove \(Fault.list(removed))")
-    case .rejoin(let node, let duration): "rejoin \(node + 1) for \(Fault.text(duration))"
-    case .cut(let from, let to): "cut \(from + 1) -> \(to + 1)"
-    case .clog(let from, let to, let duration):
-      "clog \(from + 1) -> \(to + 1) for \(Fault.text(duration))"
+  package var label: String { action + (duration.map { " for \(Fault.text($0))" } ?? "") }
+
+  /// The label without the duration.
+  package var action: String {
+    let names = targets.map(\.label)
+    let target = names.first ?? ""
+    return switch kind {
+    case .partition: "partition " + names.joined(separator: " | ")
+    case .isolate: "isolate \(target)"
+    case .cut: "cut \(target) -> \(names[1])"
+    case .clog: "clog \(target) -> \(names[1])"
+    case .slowNetwork(let delay):
+      "slow network " + (targets == [.all] ? "" : "\(target) ") + Fault.text(delay)
     case .heal: "heal"
-    case .crash(let node): "crash \(node + 1)"
-    case .crashFor(let node, let duration): "crash \(node + 1) for \(Fault.text(duration))"
-    case .upgrade(let node, let duration): "upgrade \(node + 1) for \(Fault.text(duration))"
-    case .start(let node): "start \(node + 1)"
-    case .pause(let node, let duration): "pause \(node + 1) for \(Fault.text(duration))"
-    case .slowDisk(let node, let latency, let duration):
-      "slow disk \(node + 1) \(Fault.text(latency)) for \(Fault.text(duration))"
-    case .slowNetwork(let delay, let duration):
-      "slow network \(Fault.text(delay)) for \(Fault.text(duration))"
-    case .clockJump(let node, let milliseconds): "clock \(node + 1) jump \(milliseconds)ms"
-    case .equivocate(let node, let only):
-      "equivocate \(node + 1)" + (only.map { " to \($0 + 1)" } ?? "")
-    case .forge(let node): "forge \(node + 1)"
-    case .lie(let node, let lie): "lie \(node + 1) \(lie.rawValue)"
-    case .hardware(let fault, let nodes): Fault.text(fault, Fault.list(nodes))
+    case .crash: "crash \(target)"
+    case .stop: "stop \(target)"
+    case .start: "start \(target)"
+    case .pause: "pause \(target)"
+    case .wipe: "wipe \(target)"
+    case .corrupt: "damage \(target)"
+    case .failSync: "fail sync \(target)"
+    case .rejoin: "rejoin \(target)"
+    case .upgrade: "upgrade \(target)"
+    case .slowDisk(let latency): "slow disk \(target) \(Fault.text(latency))"
+    case .clockJump(let milliseconds):
+      "clock \(target) jump \(milliseconds < 0 ? "back " : "")\(milliseconds.magnitude)ms"
+    case .join: "join \(target)"
+    case .setRole(let role): "role \(target) \(role)"
+    case .remove: "remove \(target)"
+    case .transfer: "transfer"
+    case .changeValidators:
+      "validators" + (target.isEmpty ? "" : " add \(target)")
+        + (names[1].isEmpty ? "" : " remove \(names[1])")
+    case .equivocate: "equivocate " + names.joined(separator: " to ")
+    case .forge: "forge \(target)"
+    case .lie(let lie): "lie \(target) \(lie.rawValue)"
+    case .hardware(.powerLoss): "power loss \(target)"
+    case .hardware(.flip(let file)): "flip \(target)" + (file.map { " newest \($0)" } ?? "")
+    case .hardware(.fullDisk): "full disk \(target)"
+    case .hardware(.hungDisk): "hung disk \(target)"
     }
   }
 
-  private static func text(_ fault: HardwareFault, _ nodes: String) -> String {
-    switch fault {
-    case .powerLoss(let duration): "power loss \(nodes) for \(text(duration))"
-    case .flip(let file): "flip \(nodes)" + (file.map { " newest \($0)" } ?? "")
-    case .fullDisk(let duration): "full disk \(nodes) for \(text(duration))"
-    case .hungDisk(let duration): "hung disk \(nodes) for \(text(duration))"
+  /// Returns a time exactly if it is in whole microseconds, and otherwise in whole milliseconds.
+  private static func text(_ time: TimeSpan) -> String {
+    let needsMicroseconds =
+      time.nanoseconds.isMultiple(of: 1_000) && !time.nanoseconds.isMultiple(of: 1_000_000)
+    return needsMicroseconds ? "\(time.nanoseconds / 1_000)us" : "\(time.nanoseconds / 1_000_000)ms"
+  }
+}
+
+extension Fault.Target {
+  /// The targets that are written as a word.
+  static let keywords: [Fault.Target] = [.leader, .follower, .all, .others]
+
+  var label: String {
+    switch self {
+    case .nodes(let nodes): nodes.map { "\($0 + 1)" }.joined(separator: ",")
+    case .leader: "leader"
+    case .follower: "follower"
+    case .all: "all"
+    case .others: "others"
     }
   }
+}
 
-  private static func list(_ nodes: [Int]) -> String {
-    nodes.map { "\($0 + 1)" }.joined(separator: ",")
-  }
-
-  private static func direction(_ isFromLeader: Bool) -> String {
-    isFromLeader ? "leader -> others" : "others -> leader"
-  }
-
-  private static func text(_ duration: TimeSpan) -> String {
-    "\(duration.nanoseconds / 1_000_000)ms"
+extension Scenario.Step {
+  /// The step in scenario file syntax, with its time in whole milliseconds.
+  package var statement: String {
+    "at \(at.nanoseconds / 1_000_000)ms \(fault.label)"
+      + (swarm > 0 ? " in swarm \(swarm + 1)" : "") + (isOptional ? " if safe" : "")
   }
 }

@@ -1,12 +1,12 @@
 package import Primitives
 
 extension Scenario {
-  /// Draws the faults of the `chaos` statement, in no order of time.
+  /// Draws the faults of the `chaos` statement, in no order of time. All are optional.
   package func chaosSteps(_ random: inout Xoshiro256) -> [Step] {
     let planner = ChaosPlanner(self, random)
     planner.scheduleChaos()
     random = planner.random
-    return planner.steps
+    return planner.steps.map { Step(at: $0.at, fault: $0.fault, isOptional: true) }
   }
 }
 
@@ -26,8 +26,8 @@ private final class ChaosPlanner {
     for _ in 0..<chaos.crashes {
       let node = random.next(below: scenario.nodeCount)
       let (start, end) = pickTimes()
-      steps.append(.init(at: start, fault: .crash(node)))
-      steps.append(.init(at: end, fault: .start(node)))
+      steps.append(.init(at: start, fault: Fault(.crash, node: node)))
+      steps.append(.init(at: end, fault: Fault(.start, node: node)))
     }
     for _ in 0..<chaos.partitions {
       let (start, end) = pickTimes()
@@ -44,22 +44,20 @@ private final class ChaosPlanner {
       let (start, end) = pickTimes()
       let from = random.next(below: scenario.nodeCount)
       let to = (from + 1 + random.next(below: scenario.nodeCount - 1)) % scenario.nodeCount
-      steps.append(.init(at: start, fault: .cut(from: from, to: to)))
+      steps.append(.init(at: start, fault: Fault(.cut, [.nodes([from]), .nodes([to])])))
       steps.append(.init(at: end, fault: .heal))
     }
     for _ in 0..<chaos.pauses {
       let (start, end) = pickTimes()
-      steps.append(
-        .init(at: start, fault: .pause(random.next(below: scenario.nodeCount), end.since(start))))
+      let node = random.next(below: scenario.nodeCount)
+      steps.append(.init(at: start, fault: Fault(.pause, node: node, for: end.since(start))))
     }
     for _ in 0..<chaos.slowDisks {
       let (start, end) = pickTimes()
       let latency = TimeSpan.milliseconds(random.next(in: 20...500))
-      steps.append(
-        .init(
-          at: start,
-          fault: .slowDisk(
-            random.next(below: scenario.nodeCount), latency: latency, end.since(start))))
+      let node = random.next(below: scenario.nodeCount)
+      let fault = Fault(.slowDisk(latency: latency), node: node, for: end.since(start))
+      steps.append(.init(at: start, fault: fault))
     }
     scheduleControlChaos()
   }
@@ -83,25 +81,24 @@ private final class ChaosPlanner {
       }
     }
     func pick() -> Int { random.next(below: scenario.nodeCount) }
-    schedule(chaos.leaderCrashes) { .crashLeader($0) }
-    schedule(chaos.leaderIsolations, { _ in .isolateLeader }, isHealed: true)
-    schedule(chaos.leaderPauses) { .pauseLeader($0) }
+    schedule(chaos.leaderCrashes) { Fault(.crash, [.leader], for: $0) }
+    schedule(chaos.leaderIsolations, { _ in Fault(.isolate, [.leader]) }, isHealed: true)
+    schedule(chaos.leaderPauses) { Fault(.pause, [.leader], for: $0) }
     schedule(chaos.transfers) { _ in .transfer }
-    schedule(chaos.wipes) { .wipe(pick(), $0) }
-    schedule(chaos.syncFailures) { .failSync(pick(), $0) }
+    schedule(chaos.wipes) { Fault(.wipe, node: pick(), for: $0) }
+    schedule(chaos.syncFailures) { Fault(.failSync, node: pick(), for: $0) }
     for _ in 0..<chaos.corruptions {
       let (start, end) = pickTimes()
       let node = pick()
-      steps.append(.init(at: start, fault: .corrupt(node)))
-      steps.append(.init(at: start, fault: .crash(node)))
-      steps.append(.init(at: end, fault: .start(node)))
+      steps.append(.init(at: start, fault: Fault(.corrupt, node: node)))
+      steps.append(.init(at: start, fault: Fault(.crash, node: node)))
+      steps.append(.init(at: end, fault: Fault(.start, node: node)))
     }
     for _ in 0..<chaos.roleChanges {
       let (start, end) = pickTimes()
       let node = pick()
-      steps.append(.init(at: start, fault: .setRole(node, "learner")))
-      steps.append(.init(at: end, fault: .setRole(node, "voter")))
+      steps.append(.init(at: start, fault: Fault(.setRole("learner"), node: node)))
+      steps.append(.init(at: end, fault: Fault(.setRole("voter"), node: node)))
     }
   }
-
 }

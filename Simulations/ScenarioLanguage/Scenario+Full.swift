@@ -1,17 +1,14 @@
-package import Primitives
-internal import Records
-
 /// A fault of a host or its disk.
 package enum HardwareFault: Hashable, Sendable {
-  /// The power fails, and unsynced writes are lost or torn. The node restarts after the duration.
-  case powerLoss(TimeSpan)
+  /// The power fails, and unsynced writes are lost or torn.
+  case powerLoss
   /// A bit flips: anywhere in the node's data, or in the newest write to a file whose path
   /// contains the text.
   case flip(newest: String?)
-  /// No space is left for the duration.
-  case fullDisk(TimeSpan)
-  /// No sync ends for the duration.
-  case hungDisk(TimeSpan)
+  /// No space is left.
+  case fullDisk
+  /// No sync ends.
+  case hungDisk
 
   /// The files whose frames have parity, so that a flipped bit must cost nothing.
   package static let journals = ["control/log-", "log.tail", "votes-"]
@@ -22,7 +19,7 @@ package enum Lie: String, CaseIterable, Sendable {
   case forge, replay, swap, omit, control, silent
 }
 
-/// The part of the language that only `simulate --full` runs.
+/// The part of the language that needs whole nodes.
 extension Scenario {
   /// A feature that a statement of one word turns on.
   package enum Feature: String, CaseIterable, Sendable {
@@ -41,16 +38,29 @@ extension Scenario {
   }
 
   /// The nodes that lie at some time, ascending.
-  package var liars: [Int] {
-    Set(steps.compactMap { if case .lie(let node, _) = $0.fault { node } else { nil } }).sorted()
-  }
+  package var liars: [Int] { namedNodes { if case .lie = $0 { true } else { false } } }
 
-  /// The statements that need the whole-node simulator.
-  package var fullStatements: [String] {
-    let fault = steps.first { if case .hardware = $0.fault { true } else { false } }?.fault
+  /// The nodes that do not exist until their `join`, ascending. They are the last ones.
+  package var joiners: [Int] { namedNodes { $0 == .join } }
+
+  /// Whether the founders host a signed swarm with honest agents.
+  package var hasSignedSwarm: Bool { statements.contains("signed") || !liars.isEmpty }
+
+  /// The statements that only the whole-node simulator runs.
+  package var simulatedStatements: [String] {
+    let fault = steps.first { if case .hardware = $0.fault.kind { true } else { false } }?.fault
     return full.features.map(\.rawValue) + ["seed", "procedure"].filter(statements.contains)
       + (full.syncsMax.isEmpty ? [] : ["expect syncs"]) + (fault.map { [$0.label] } ?? [])
-      + (liars.isEmpty ? [] : ["lie"])
+  }
+
+  /// The statements that need whole nodes, simulated or real.
+  package var fullStatements: [String] {
+    let uses = [
+      ("lie", !liars.isEmpty), ("signed", statements.contains("signed")),
+      ("stop", steps.contains { $0.fault.kind == .stop }), ("join", !joiners.isEmpty),
+      ("expect progress", expectsProgress), ("expect healthy", expectsHealth),
+    ]
+    return simulatedStatements + uses.compactMap { name, isUsed in isUsed ? name : nil }
   }
 
   /// Returns false for another kind of statement.
@@ -59,6 +69,7 @@ extension Scenario {
   {
     switch word {
     case "seed": full.seed = try reader.number("the seed", 0...UInt64.max)
+    case "signed": break
     case "procedure": full.procedures.append(String(try reader.next("the procedure")))
     default:
       guard let feature = Feature(rawValue: String(word)) else { return false }
@@ -67,32 +78,8 @@ extension Scenario {
     return true
   }
 
-  func readLie(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
-    let node = try reader.node(of: nodeCount)
-    let name = try reader.next("a behaviour")
-    guard let lie = Lie(rawValue: String(name)) else {
-      throw reader.error(
-        "unknown behaviour '\(name)'; use " + Lie.allCases.map(\.rawValue).joined(separator: ", "))
-    }
-    guard 3 * Set(liars + [node]).count < nodeCount, nodeCount <= SwarmGenesis.hostsMax else {
-      throw reader.error(
-        "'lie' needs 4 to \(SwarmGenesis.hostsMax) nodes, of which fewer than a third lie")
-    }
-    return .lie(node, lie)
-  }
-
-  func readHardwareFault(_ word: Substring, _ reader: inout WordReader) throws(ScenarioError)
-    -> Fault
-  {
-    if word != "flip" { try reader.expect(word == "power" ? "loss" : "disk") }
-    let nodes = reader.accept("all") ? Array(0..<nodeCount) : try reader.nodes(of: nodeCount)
-    let fault: HardwareFault =
-      switch word {
-      case "power": .powerLoss(reader.isAtEnd ? Scenario.durationMax : try readDuration(&reader))
-      case "full": .fullDisk(try readDuration(&reader))
-      case "hung": .hungDisk(try readDuration(&reader))
-      default: .flip(newest: reader.accept("newest") ? String(try reader.next("a file name")) : nil)
-      }
-    return .hardware(fault, nodes: nodes)
+  private func namedNodes(of isIncluded: (Fault.Kind) -> Bool) -> [Int] {
+    let faults = steps.map(\.fault).filter { isIncluded($0.kind) }
+    return Set(faults.flatMap { $0.targets[0].namedNodes }).sorted()
   }
 }

@@ -99,11 +99,22 @@ package struct Scenario: Sendable {
     package var fault: Fault
     /// The target swarm; 0 for `main` or whole nodes.
     package var swarm = 0
+    /// Whether the step ends in `if safe`: it is skipped if it would exceed the guarantees, or if
+    /// earlier faults prevent it. Any other step must be injected for the run to pass.
+    package var isOptional = false
+  }
+
+  /// A named group of nodes.
+  package struct Region: Equatable, Sendable {
+    package let name: String
+    package let nodes: [Int]
   }
 
   package var name: String
   /// The number of nodes, 1 to `nodesMax`.
   package var nodeCount = 5
+  /// The regions, which share no node.
+  package var regions: [Region] = []
   /// The number of initial members, if the others join later.
   package var founderCount: Int?
   /// Whether an operator drives the run. Nodes then announce themselves, and connect only with
@@ -159,6 +170,10 @@ package struct Scenario: Sendable {
   package var commands = Commands()
   /// The time between two probes of a node at one level.
   package var probeInterval = TimeSpan.milliseconds(250)
+  /// Whether connected healthy nodes that form a level's quorum must serve it in every phase.
+  package var expectsProgress = false
+  /// Whether a health condition at the end that the faults do not explain is a violation.
+  package var expectsHealth = false
   /// The longest allowed time without an acknowledged command; `nil` for no bound.
   package var orderedGap: TimeSpan?
   /// Other bounds on the time between acknowledged writes.
@@ -183,6 +198,8 @@ package struct Scenario: Sendable {
   package static let nodesMax = 256
   package static let swarmsMax = 8
   package static let durationMax = TimeSpan.seconds(3_600)
+  /// The time for which a fault that targets the leader waits for one.
+  package static let leaderTimeout = TimeSpan.seconds(5)
 
   package init(name: String) {
     self.name = name
@@ -223,74 +240,4 @@ package struct TimeRange: Hashable, Sendable {
   package func pick(_ random: inout Xoshiro256) -> TimeSpan {
     TimeSpan(nanoseconds: random.next(in: shortest.nanoseconds...longest.nanoseconds))
   }
-}
-
-/// A fault, a recovery or an operator action.
-package enum Fault: Hashable, Sendable {
-  /// Nodes of different groups cannot reach each other; nodes in no group are not affected.
-  case partition([[Int]])
-  /// A node is partitioned from all others.
-  case isolate(Int)
-  /// The Raft leader is partitioned from all others.
-  case isolateLeader
-  /// A random non-leader is partitioned from all others.
-  case isolateFollower
-  /// The Raft leader crashes, and restarts after the duration.
-  case crashLeader(TimeSpan)
-  /// The leader's process is suspended.
-  case pauseLeader(TimeSpan)
-  /// The leader is wiped, and restarts after the duration as a new incarnation.
-  case wipeLeader(TimeSpan)
-  /// The leader's outbound or inbound messages are dropped.
-  case cutLeader(isOutbound: Bool)
-  /// The leader's outbound or inbound messages are held back.
-  case clogLeader(isOutbound: Bool, TimeSpan)
-  /// The node is wiped, and restarts after the duration as a new incarnation.
-  case wipe(Int, TimeSpan)
-  /// A Raft log record is corrupted. The node detects it at its next start, and becomes a new
-  /// incarnation.
-  case corrupt(Int)
-  /// A Raft log sync fails. The node stops, and restarts after the duration.
-  case failSync(Int, TimeSpan)
-  /// An operator sets a node's role.
-  case setRole(Int, String)
-  /// An operator removes a node.
-  case remove(Int)
-  /// An operator transfers leadership.
-  case transfer
-  /// Every node's operator consents to a validator change.
-  case changeValidators(added: [Int], removed: [Int])
-  /// The node crashes, and restarts after the duration as if it had joined from a snapshot: with
-  /// the final state and only the last block.
-  case rejoin(Int, TimeSpan)
-  /// Messages in one direction are dropped.
-  case cut(from: Int, to: Int)
-  /// Messages in one direction are held back for the duration.
-  case clog(from: Int, to: Int, TimeSpan)
-  /// Every partition, isolation and cut ends.
-  case heal
-  /// The node crashes and loses its unsynced data.
-  case crash(Int)
-  /// The node crashes, and restarts after the duration.
-  case crashFor(Int, TimeSpan)
-  /// The node crashes, and restarts after the duration with the latest binary.
-  case upgrade(Int, TimeSpan)
-  /// A crashed node restarts from its disk.
-  case start(Int)
-  /// The process is suspended, as by SIGSTOP.
-  case pause(Int, TimeSpan)
-  /// Every group commit takes `latency` longer, for the duration.
-  case slowDisk(Int, latency: TimeSpan, TimeSpan)
-  /// Every message takes `delay` longer, for the duration.
-  case slowNetwork(delay: TimeSpan, TimeSpan)
-  /// The wall clock jumps.
-  case clockJump(Int, milliseconds: Int64)
-  /// The node signs two different bundles for one lane position and sends them to different peers.
-  case equivocate(Int, only: Int?)
-  /// The node receives every kind of forged message.
-  case forge(Int)
-  /// A fault of the hardware of some nodes, which needs the whole-node simulator.
-  case hardware(HardwareFault, nodes: [Int])
-  /// A host of a signed swarm misbehaves once. Only whole nodes can.
-  case lie(Int, Lie)
 }

@@ -78,6 +78,9 @@ package struct ScenarioGenerator {
       "B": nodes[1],
       "R": nodes.dropFirst(2).joined(separator: ","),
     ]
-    return template.map { values[$0] ?? String($0) }.joined()
+    let lines = template.map { values[$0] ?? String($0) }.joined().split(separator: "\n")
+    return lines.map { line in
+      line.hasPrefix("at ") || line.hasPrefix("from ") ? "\(line) if safe" : String(line)
+    }.joined(separator: "\n")
   }
 }

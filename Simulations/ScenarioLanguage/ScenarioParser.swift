@@ -8,6 +8,9 @@ extension Scenario {
     self.init(name: name)
     var line = 0
     var isEmpty = true
+    var stepLines: [Int] = []
+    // The last line that asks for a signed swarm or adds a liar.
+    var signedLine = 0
     // CR LF is a single `Character` that does not equal "\n".
     for raw in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline) {
       line += 1
@@ -18,11 +21,18 @@ extension Scenario {
       try readStatement(&reader)
       try reader.expectEnd()
       isEmpty = false
+      if words[0] == "signed" { signedLine = line }
+      for step in steps[stepLines.count...] {
+        stepLines.append(line)
+        if case .lie = step.fault.kind { signedLine = line }
+      }
     }
     if isEmpty {
       throw ScenarioError(0, "the scenario is empty; add a statement such as 'nodes 5'")
     }
     try resolveVersion()
+    try checkJoins(lines: stepLines)
+    try checkSignedSwarm(line: signedLine)
     try checkSteps()
   }
 
@@ -33,6 +43,9 @@ extension Scenario {
     case "nodes", "swarms":
       guard steps.isEmpty else {
         throw reader.error("'\(word)' must come before every 'at' and 'from'")
+      }
+      guard word == "swarms" || regions.isEmpty else {
+        throw reader.error("'nodes' must come before every 'region'")
       }
       let limit = word == "nodes" ? Scenario.nodesMax : Scenario.swarmsMax
       let count = Int(try reader.number("the number of \(word)", 1...UInt64(limit)))
@@ -47,6 +60,8 @@ extension Scenario {
         throw reader.error("the duration must be greater than zero and at most one hour")
       }
     case "network": try readNetwork(&reader)
+    case "region": try readRegion(&reader)
+    case "probes": try readProbes(&reader)
     case "distance": try readDistance(&reader)
     case "clients": try readClients(&reader)
     case "commands": try readCommands(&reader)
@@ -62,7 +77,7 @@ extension Scenario {
     case "rules":
       protocolVersion = UInt16(
         try reader.number("the initial protocol version", 1...UInt64(ProtocolVersion.latest)))
-    case "outdated": outdated = try reader.nodes(of: nodeCount)
+    case "outdated": outdated = try readNodes(&reader)
     case "retention": try readRetention(&reader)
     case "history": try readHistory(&reader)
     case "at": try readStep(&reader)
@@ -75,10 +90,11 @@ extension Scenario {
 
   private func unknownStatement(_ word: Substring, _ reader: WordReader) -> ScenarioError {
     reader.error(
-      "unknown statement '\(word)'; use nodes, swarms, duration, network, distance, clients, "
-        + "commands, followers, clock, disk, relays, late, finality, questions, rules, outdated, "
-        + "protocol, memories, history, retention, moving, encrypted, backups, panels, queue, "
-        + "everything, procedure, seed, from, chaos, expect, or 'at TIME FAULT'")
+      "unknown statement '\(word)'; use nodes, region, swarms, duration, network, distance, "
+        + "clients, commands, probes, followers, clock, disk, relays, late, finality, questions, "
+        + "rules, outdated, protocol, memories, history, retention, moving, signed, encrypted, "
+        + "backups, panels, queue, everything, procedure, seed, from, chaos, expect, or "
+        + "'at TIME FAULT'")
   }
 
   private mutating func readFinality(_ reader: inout WordReader) throws(ScenarioError) {
@@ -146,13 +162,12 @@ extension Scenario {
     }
   }
 
-  private mutating func readDistance(_ reader: inout WordReader) throws(ScenarioError) {
-    let one = try reader.node(of: nodeCount)
-    let other = try reader.node(of: nodeCount)
-    guard one != other else { throw reader.error("'distance' requires two different nodes") }
-    let delay = try reader.duration("the delay between the two")
-    network.isExplicit = true
-    network.distances.append((min(one, other), max(one, other), delay))
+  private mutating func readProbes(_ reader: inout WordReader) throws(ScenarioError) {
+    try reader.expect("every")
+    probeInterval = try reader.duration("the time between two probes")
+    guard probeInterval >= .milliseconds(10), probeInterval <= .seconds(60) else {
+      throw reader.error("the time between two probes must be 10ms to 1m")
+    }
   }
 
   private mutating func readExpectation(_ reader: inout WordReader) throws(ScenarioError) {
@@ -171,6 +186,8 @@ extension Scenario {
       } else {
         gapBounds.append(GapBound(tier: tier, longest: bound, isPerNode: isPerNode))
       }
+    case "progress": expectsProgress = true
+    case "healthy": expectsHealth = true
     case "syncs":
       full.syncsMax = try ["local", "quorum", "final"].map { level throws(ScenarioError) in
         try reader.number("the number of syncs of a \(level) write", 1...100)
@@ -193,7 +210,8 @@ extension Scenario {
       throw reader.error(
         "expected are 'converged within', 'commands within', 'detection within', "
           + "'local within', 'quorum within', 'final within', 'settled within', "
-          + "'syncs N N N', 'at most N leaders' and 'no false downs', not '\(word)'")
+          + "'progress', 'healthy', 'syncs N N N', 'at most N leaders' and 'no false downs', "
+          + "not '\(word)'")
     }
   }
 

@@ -12,6 +12,15 @@ struct WordReader {
 
   var isAtEnd: Bool { words.isEmpty }
 
+  /// The next word, which is not consumed.
+  var peek: Substring? { words.first }
+
+  /// Whether the next word is a number with a unit.
+  var isAtTime: Bool {
+    guard let word = peek, let first = word.first, let last = word.last else { return false }
+    return first.isNumber && last.isLetter && !word.contains(",")
+  }
+
   func error(_ message: String) -> ScenarioError { ScenarioError(line, message) }
 
   mutating func next(_ label: String) throws(ScenarioError) -> Substring {
@@ -59,12 +68,8 @@ struct WordReader {
     return value
   }
 
-  /// Reads a one-based node number and returns its zero-based index.
-  mutating func node(of count: Int) throws(ScenarioError) -> Int {
-    try node(try next("a node"), of: count)
-  }
-
-  private func node(_ word: Substring, of count: Int) throws(ScenarioError) -> Int {
+  /// Returns the zero-based index of a one-based node number.
+  func node(_ word: Substring, of count: Int) throws(ScenarioError) -> Int {
     Int(try number(word.trimmingPrefix("node-"), "a node", 1...UInt64(count))) - 1
   }
 
@@ -74,14 +79,11 @@ struct WordReader {
     words = text.split(separator: " ")[...]
   }
 
-  mutating func nodes(of count: Int) throws(ScenarioError) -> [Int] {
-    var nodes: [Int] = []
-    var list = try next("a list of nodes")
+  /// Reads words that are separated by commas, with or without a space after them.
+  mutating func list(_ label: String) throws(ScenarioError) -> [Substring] {
+    var list = try next(label)
     while list.hasSuffix(","), let more = words.popFirst() { list += more }
-    for word in list.split(separator: ",", omittingEmptySubsequences: false) {
-      nodes.append(try node(word, of: count))
-    }
-    return nodes
+    return list.split(separator: ",", omittingEmptySubsequences: false)
   }
 
   /// Reads a duration such as `50us`, `200ms`, `1.5s` or `1m`.

@@ -77,9 +77,12 @@ import Testing
     #expect(scenario.chaos.leaderCrashes == 2 && scenario.chaos.roleChanges == 1)
     #expect(scenario.orderedGap == .seconds(5) && scenario.detection == .seconds(3))
     #expect(scenario.leadersMax == 2 && scenario.forbidsFalseDown)
-    #expect(scenario.steps.contains { $0.fault == .clogLeader(isOutbound: false, .seconds(1)) })
     #expect(
-      scenario.steps.contains { $0.fault == .changeValidators(added: [4, 5], removed: [1]) })
+      scenario.steps.contains { $0.fault == Fault(.clog, [.others, .leader], for: .seconds(1)) })
+    #expect(
+      scenario.steps.contains {
+        $0.fault == Fault(.changeValidators, [.nodes([4, 5]), .nodes([1])])
+      })
     #expect(scenario.nodeCount == 7)
     #expect(scenario.network.lossMillionths == 10_000)
     #expect(scenario.network.duplicateMillionths == 2_500)
@@ -103,7 +106,8 @@ import Testing
         """)
     #expect(
       scenario.steps.map { $0.at.nanoseconds / 1_000_000 } == [2_000, 3_000, 3_500, 5_000, 6_500])
-    #expect(scenario.steps.count { $0.fault == .crashLeader(.milliseconds(700)) } == 4)
+    let crash = Fault(.crash, [.leader], for: .milliseconds(700))
+    #expect(scenario.steps.count { $0.fault == crash } == 4)
   }
 
   @Test(arguments: [

@@ -30,10 +30,11 @@ extension OperationsPlan.Step: CustomStringConvertible {
     case .replaceDisk(let node): "replace disk \(node + 1)"
     case .join(let node, let asVoter): "join \(node + 1) as \(asVoter ? "voter" : "learner")"
     case .changeValidators(let added, let removed):
-      Fault.changeValidators(added: added, removed: removed).label
-    case .setRole(let node, let isVoter): Fault.setRole(node, isVoter ? "voter" : "learner").label
+      Fault(.changeValidators, [.nodes(added), .nodes(removed)]).label
+    case .setRole(let node, let isVoter):
+      Fault(.setRole(isVoter ? "voter" : "learner"), node: node).label
     case .loseHost(let node): "lose host \(node + 1)"
-    case .remove(let node): Fault.remove(node).label
+    case .remove(let node): Fault(.remove, node: node).label
     case .transferLeadership: "transfer leadership"
     case .restore(let node, let founders): "restore \(founders) nodes from a backup of \(node + 1)"
     }
