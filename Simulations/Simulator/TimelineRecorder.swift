@@ -43,24 +43,13 @@ struct TimelineRecorder {
   }
 
   mutating func record(_ fault: Fault, at now: Instant) {
-    let at = now.nanoseconds
-    faults.append((fault.label, at))
-    switch fault {
-    case .pause(let node, let duration):
-      intervals.append(
-        Interval(node: node, state: .paused, start: at, end: (now + duration).nanoseconds))
-    case .slowDisk(let node, _, let duration):
-      intervals.append(
-        Interval(node: node, state: .slow, start: at, end: (now + duration).nanoseconds))
-    case .partition, .isolate, .heal, .slowNetwork, .hardware, .isolateLeader, .isolateFollower,
-      .crashLeader,
-      .pauseLeader, .wipeLeader, .cutLeader,
-      .clogLeader, .wipe, .corrupt, .failSync, .setRole, .remove, .transfer, .cut, .clog, .crash,
-      .upgrade,
-      .changeValidators, .rejoin,
-      .crashFor, .start, .clockJump, .equivocate, .forge, .lie:
-      break
-    }
+    faults.append((fault.label, now.nanoseconds))
+  }
+
+  mutating func record(
+    _ state: Timeline.NodeState, of node: Int, from start: Instant, for duration: TimeSpan
+  ) {
+    close(open(node, state, at: start), at: start + duration)
   }
 
   private mutating func open(_ node: Int, _ state: Timeline.NodeState, at now: Instant) -> Int {

@@ -69,8 +69,12 @@ enum Action {
 
   /// The hosts of a moving swarm and its operator act.
   case placement
-  /// A scheduled fault.
+  /// A step of the scenario.
+  case step(Scenario.Step)
+  /// A crash, restart or healing that the simulator has scheduled itself.
   case fault(Fault)
+  /// The duration of a fault is over.
+  case faultEnd(FaultEnd)
   /// The fault phase ends.
   case healAll
   /// A check of whether all nodes have converged.
@@ -138,6 +142,7 @@ final class World {
   var effects = EffectsBox()
   var spareEffects = EffectsBox()
   var spareInbox: [NodeEvent] = []
+  var faults = FaultState()
 
   // One generator per purpose, so that a draw for one never shifts another.
   var turnRandom: Xoshiro256
@@ -233,7 +238,10 @@ final class World {
       if world.violation == nil { world.checkReported() }
       world.finish()
     }
-    if worlds.allSatisfy({ $0.violation == nil }) { checkExpectations() }
+    if worlds.allSatisfy({ $0.violation == nil }) {
+      checkFaultsInjected()
+      checkExpectations()
+    }
   }
 
   /// Runs a single-swarm world up to an instant, stopping at the first violation.
@@ -254,7 +262,7 @@ final class World {
 
   private func scheduleFaults() {
     for step in scenario.steps where swarmIndex != .main || step.swarm == 0 {
-      queue.add(.fault(step.fault), at: step.at)
+      queue.add(.step(step), at: step.at)
     }
     scheduleChaos()
   }
@@ -335,7 +343,9 @@ final class World {
     case .stallCheck: checkForStall()
     case .tickRetention(let round): runRetention(round)
     case .pollEvents(let client): pollFeed(client)
+    case .step(let step): perform(step)
     case .fault(let fault): injectFault(fault)
+    case .faultEnd(let end): endFault(end)
     case .healAll: healAll()
     case .placement: placement?.tick()
     case .convergenceCheck: checkConvergence()

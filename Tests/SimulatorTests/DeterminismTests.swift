@@ -15,8 +15,8 @@ import Testing
         clock skew 300ms drift 200
         clients 4 rate 60/s quorum 50%
         chaos crashes 2 partitions 1 pauses 1
-        at 1s forge 1
-        at 1500ms equivocate 2
+        at 1s forge 1 if safe
+        at 1500ms equivocate 2 if safe
         expect converged within 10s
         """)
   }

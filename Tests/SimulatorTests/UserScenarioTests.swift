@@ -65,6 +65,31 @@ struct UserScenarioTests {
     #expect(!cells.isEmpty && cells.allSatisfy { 3 * $0.acknowledged < 2 * $0.attempted })
   }
 
+  @Test(arguments: [
+    ("at 500ms kill 1,2\nat 600ms pause 2 for 100ms", "node 2 is down"),
+    ("at 0s kill all\nat 500ms isolate leader", "there is no leader"),
+  ]) func `a fault that cannot be injected fails the run, unless it is optional`(
+    faults: String, reason: String
+  ) throws {
+    let text = "nodes 3\nduration 1s\n" + faults
+    let detail = try #require(try run(text).violation).detail
+    #expect(detail.contains("every fault is injected") && detail.contains(reason), "\(detail)")
+    let optional = try run(text + " if safe")
+    #expect(optional.violation == nil, "\(describe(optional))")
+  }
+
+  @Test(arguments: [
+    ("at 1s isolate all for 500ms", true),
+    ("at 1s isolate all\nat 1s isolate 1,2 for 500ms", false),
+    ("at 500ms isolate all for 1s\nat 800ms heal\nat 1s isolate all", false),
+  ]) func `the end of a partition restores only its own links`(faults: String, recovers: Bool)
+    throws
+  {
+    let verdict = try run("nodes 3\nduration 8s\ncommands 3\n" + faults)
+    #expect(verdict.violation == nil, "\(describe(verdict))")
+    #expect((verdict.commands.confirmed > 100) == recovers, "\(verdict.commands)")
+  }
+
   /// A stride of 17 covers every workload and half of the faults.
   @Test(
     arguments: Array(stride(from: 1, through: ScenarioGenerator.period, by: Tier.isFull ? 1 : 17)))

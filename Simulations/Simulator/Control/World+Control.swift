@@ -67,7 +67,7 @@ extension World {
     startControlCommit(index)
     if crashPoint == .after {
       queue.add(
-        .fault(.crashFor(index, pickDowntime())),
+        .fault(Fault(.crash, node: index, for: pickDowntime())),
         at: now + .microseconds(controlDiskRandom.next(in: 0...5_000)))
     }
   }

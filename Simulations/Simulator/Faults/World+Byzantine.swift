@@ -7,15 +7,16 @@ internal import Wire
 /// Byzantine faults: equivocation and forgery.
 extension World {
   /// Signs two bundles for one lane position with a node's key, and sends each to half of the
-  /// peers, or the second just to `soleRecipient`. Does nothing unless both can be delivered.
-  func equivocate(_ author: Int, _ soleRecipient: Int?) {
+  /// peers, or the second just to `deceived`. Does nothing and returns false unless both
+  /// can be delivered.
+  func equivocate(_ author: Int, _ deceived: [Int]?) -> Bool {
     let offset = hostileRandom.next(below: 2)
     let recipients = nodes.indices.filter { $0 != author && canInject(from: author, to: $0) }.map {
       other in
-      guard let soleRecipient else { return (node: other, version: (other + offset) % 2) }
-      return (node: other, version: other == soleRecipient ? 1 : 0)
+      guard let deceived else { return (node: other, version: (other + offset) % 2) }
+      return (node: other, version: deceived.contains(other) ? 1 : 0)
     }
-    guard Set(recipients.map(\.version)).count == 2 else { return }
+    guard Set(recipients.map(\.version)).count == 2 else { return false }
     let head = nodes[author].disk.lanes[lane(of: author)]?.head
     byzantine[author] = min(byzantine[author] ?? .max, (head?.number ?? 0) + 1)
     for write in ledger.pending.keys.sorted() where ledger.pending[write]?.node == author {
@@ -30,6 +31,7 @@ extension World {
     for (other, version) in recipients {
       inject(.push(versions[version].encoded), from: author, to: other)
     }
+    return true
   }
 
   private func canInject(from: Int, to: Int) -> Bool {
@@ -83,15 +85,16 @@ extension World {
       at: network.arrival(from, to, at: now))
   }
 
-  /// Sends `target` every kind of forgery, each from a random peer.
-  func forge(_ target: Int) {
+  /// Sends `target` every kind of forgery, each from a random peer; false if it has none.
+  func forge(_ target: Int) -> Bool {
     let others = nodes.indices.filter { $0 != target && network.link($0, target).isUp }
-    guard !others.isEmpty else { return }
+    guard !others.isEmpty else { return false }
     let contents = forgedBundles(against: target) + forgedMessages(against: target)
     for content in contents {
       inject(content, from: others[hostileRandom.next(below: others.count)], to: target)
     }
     addToTrace { "node \(target + 1) is sent \(contents.count) forgeries" }
+    return true
   }
 
   private func forgedBundles(against target: Int) -> [Message.Content] {

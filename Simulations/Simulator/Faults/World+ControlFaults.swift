@@ -21,21 +21,23 @@ extension World {
   func crash(_ node: Int, for duration: TimeSpan) {
     guard nodes[node].isAlive else { return }
     crashNode(node)
-    queue.add(.fault(.start(node)), at: now + duration)
+    queue.add(.fault(Fault(.start, node: node)), at: now + duration)
   }
 
   /// Wipes a node's Raft log and, unless lanes are pruned, its chain; it restarts as a new
-  /// incarnation. Skipped if the other voters would not be a majority, which Raft cannot survive.
-  /// In a swarm other than `main`, wipes the lanes instead.
-  func wipe(_ node: Int, for duration: TimeSpan) {
+  /// incarnation. Unless it is forced, it is skipped if the other voters would not be a majority,
+  /// which Raft cannot survive. In a swarm other than `main`, wipes the lanes instead.
+  func wipe(_ node: Int, for duration: TimeSpan, isForced: Bool) {
     guard swarmIndex == .main else { return loseLanes(node, for: duration) }
-    guard canLoseDisk(of: node) else { return addToTrace { "node \(node + 1) keeps its disk" } }
+    guard isForced || canLoseDisk(of: node) else {
+      return addToTrace { "node \(node + 1) keeps its disk" }
+    }
     crashNode(node)
     probes[.nodeWiped] += 1
     loseControlDisk(of: node)
     // Pruned lanes cannot be replayed, so the final state stays with them.
     if scenario.pruning == nil { nodes[node].chain?.wipe() }
-    queue.add(.fault(.start(node)), at: now + duration)
+    queue.add(.fault(Fault(.start, node: node)), at: now + duration)
   }
 
   /// Returns whether the other nodes are a quorum in every configuration that may be current.

@@ -4,103 +4,174 @@ internal import Primitives
 internal import Records
 internal import ScenarioLanguage
 
+/// The state of a scenario's faults.
+struct FaultState {
+  /// The number of `heal` steps so far. One ends every earlier cut.
+  var healCount = 0
+  /// The first required step that could not be injected, and why.
+  var firstMiss: String?
+}
+
+/// The end of a fault that has a duration, unless it is a restart or a timestamp.
+enum FaultEnd {
+  /// Links work again, unless a `heal` has come first; `partition` indexes the ledger's.
+  case cut([FaultPhase.Link], partition: Int?, healCount: Int)
+  case clockJump(node: Int, milliseconds: Int64)
+}
+
 extension World {
+  /// The time between two attempts of a step that waits for a leader.
+  private static let leaderPollInterval = TimeSpan.milliseconds(10)
+  /// The duration of a fault without `for`, which outlasts the fault phase of any run.
+  private static let endless = Scenario.durationMax * 2
+
+  /// Performs a step of the scenario, and records it if it is required and has no effect.
+  func perform(_ step: Scenario.Step) {
+    guard !step.isOptional else { return injectFault(step.fault) }
+    let lacksLeader = step.fault.targets.contains(.leader) && leader == nil
+    let retryAt = now + Self.leaderPollInterval
+    if lacksLeader, retryAt <= min(step.at + Scenario.leaderTimeout, .origin + scenario.duration) {
+      return queue.add(.step(step), at: retryAt)
+    }
+    let obstacle = isHealing ? "the duration was over" : inject(step.fault, isForced: true)
+    guard let obstacle, faults.firstMiss == nil else { return }
+    faults.firstMiss = "'\(step.statement)': \(lacksLeader ? "there is no leader" : obstacle)"
+  }
+
+  /// Injects a fault as far as that is possible and safe.
   func injectFault(_ fault: Fault) {
-    guard !isHealing else { return }
-    addToTrace { "fault: \(fault.label)" }
-    timelineRecorder?.record(fault, at: now)
-    switch fault {
-    case .partition(let groups): partition(groups)
-    case .isolate(let node): isolate(node)
-    case .isolateLeader: if let leader { isolate(leader) }
-    case .isolateFollower:
-      let followers = nodes.indices.filter { $0 != leader }
-      if !followers.isEmpty { isolate(followers[faultRandom.next(below: followers.count)]) }
-    case .crashLeader(let duration): if let leader { crash(leader, for: duration) }
-    case .pauseLeader(let duration):
-      if let leader {
-        pause(leader, for: duration)
-        timelineRecorder?.record(.pause(leader, duration), at: now)
-      }
-    case .wipe(let node, let duration): wipe(node, for: duration)
-    case .wipeLeader(let duration): if let leader { wipe(leader, for: duration) }
-    case .cutLeader(let isOutbound):
-      forEachLeaderLink(isOutbound) { from, to in change { $0.cut(from, to) } }
-      timeOutCutLinks()
-    case .clogLeader(let isOutbound, let duration):
-      forEachLeaderLink(isOutbound) { clog($0, $1, for: duration) }
-    case .corrupt(let node): nodes[node].isControlCorrupt = true
-    case .failSync(let node, let duration): crash(node, for: duration)
-    case .setRole(let node, let role): setRole(node, role)
-    case .remove(let node): remove(node)
-    case .changeValidators(let added, let removed): changeValidators(added, removed)
-    case .rejoin(let node, let duration): rejoin(node, for: duration)
-    case .transfer:
-      if let leader { enqueue(.control(.transferLeadership(nil)), to: leader) }
-    case .cut(let from, let to):
-      change { $0.cut(from, to) }
-      timeOutCutLinks()
-    case .clog(let from, let to, let duration): clog(from, to, for: duration)
-    case .heal: heal()
-    case .crash(let node): crashNode(node)
-    case .crashFor(let node, let duration): crash(node, for: duration)
-    case .upgrade(let node, let duration): upgrade(node, for: duration)
-    case .start(let node): startNode(node)
-    case .pause(let node, let duration): pause(node, for: duration)
-    case .slowNetwork(let delay, let duration): change { $0.slowdown = (delay, now + duration) }
-    case .slowDisk(let node, let latency, let duration):
-      nodes[node].slowLatency = latency
-      nodes[node].slowUntil = now + duration
+    if !isHealing { _ = inject(fault, isForced: false) }
+  }
+
+  func endFault(_ end: FaultEnd) {
+    switch end {
+    case .cut(let links, let partition, let healCount):
+      guard !isHealing, healCount == faults.healCount else { return }
+      addToTrace { "a cut of \(links.count) links ends" }
+      for link in links { change { $0.mend(link.from, link.to) } }
+      if let partition { ledger.partitions[partition].end = now.nanoseconds }
     case .clockJump(let node, let milliseconds):
-      nodes[node].clockOffsetMilliseconds += milliseconds
-    case .equivocate(let node, let only): equivocate(node, only)
-    case .forge(let node): forge(node)
-    case .hardware, .lie: preconditionFailure("\(fault.label) needs the whole-node simulator")
+      addToTrace { "the clock of node \(node + 1) is corrected" }
+      nodes[node].clockOffsetMilliseconds -= milliseconds
     }
   }
 
-  private func clog(_ from: Int, _ to: Int, for duration: TimeSpan) {
-    change { $0.clog(from, to, until: now + duration) }
+  /// Reports a required step that was not injected.
+  func checkFaultsInjected() {
+    guard let miss = ([self] + otherWorlds).compactMap(\.faults.firstMiss).first else { return }
+    report(.expectationsHold, nil, "expected that every fault is injected; found: \(miss)")
   }
 
-  /// Crashes a node and restarts it with the latest binary.
-  private func upgrade(_ node: Int, for duration: TimeSpan) {
-    nodes[node].supportedVersion = ProtocolVersion.latest
-    crash(node, for: duration)
+  /// Returns what has kept the fault from taking effect, if anything.
+  private func inject(_ fault: Fault, isForced: Bool) -> String? {
+    addToTrace { "fault: \(fault.label)" }
+    timelineRecorder?.record(fault, at: now)
+    let fault =
+      fault.targetsRole ? fault.resolved(leader: leader, follower: pickFollower(for: fault)) : fault
+    if fault.affectsLinks { return disruptLinks(fault) ? nil : "it affects no link" }
+    let all = nodes.indices.filter { nodes[$0].isAlive || !fault.needsRunningNode }
+    let groups = fault.groups(among: all)
+    if fault.kind == .heal {
+      heal()
+    } else if fault.kind == .changeValidators {
+      changeValidators(groups[0], groups[1])
+    } else {
+      guard !groups[0].isEmpty else { return "no such node runs" }
+      let obstacles = groups[0].compactMap { node in
+        let isDown = fault.needsRunningNode && !nodes[node].isAlive
+        let didApply = apply(fault, to: node, recipients: groups.dropFirst().first, isForced)
+        if isDown { return "node \(node + 1) is down" }
+        return didApply ? nil : "node \(node + 1) lacks the connections for it"
+      }
+      return obstacles.first
+    }
+    return nil
+  }
+
+  /// Draws a follower if the fault needs one. A node can be isolated while it is down.
+  private func pickFollower(for fault: Fault) -> Int? {
+    guard fault.targets.contains(.follower) else { return nil }
+    let leader = leader
+    let followers = nodes.indices.filter {
+      $0 != leader && (nodes[$0].isAlive || fault.kind == .isolate)
+    }
+    return followers.isEmpty ? nil : followers[faultRandom.next(below: followers.count)]
+  }
+
+  /// Returns false if the node lacks the connections that the fault needs.
+  private func apply(_ fault: Fault, to node: Int, recipients: [Int]?, _ isForced: Bool) -> Bool {
+    let duration = fault.duration ?? Self.endless
+    switch fault.kind {
+    case .crash where fault.duration == nil: crashNode(node)
+    case .crash, .failSync: crash(node, for: duration)
+    case .start: startNode(node)
+    case .pause: pause(node, for: duration)
+    case .wipe: wipe(node, for: duration, isForced: isForced)
+    case .corrupt: nodes[node].isControlCorrupt = true
+    case .rejoin: rejoin(node, for: duration)
+    case .upgrade:
+      nodes[node].supportedVersion = ProtocolVersion.latest
+      crash(node, for: duration)
+    case .slowDisk(let latency):
+      nodes[node].slowLatency = latency
+      nodes[node].slowUntil = now + duration
+      timelineRecorder?.record(.slow, of: node, from: now, for: duration)
+    case .clockJump(let milliseconds):
+      nodes[node].clockOffsetMilliseconds += milliseconds
+      schedule(.clockJump(node: node, milliseconds: milliseconds), after: fault.duration)
+    case .setRole(let role): setRole(node, role)
+    case .remove: remove(node)
+    case .transfer: enqueue(.control(.transferLeadership(nil)), to: node)
+    case .equivocate: return equivocate(node, recipients)
+    case .forge: return forge(node)
+    case .stop, .join, .hardware, .lie:
+      preconditionFailure("\(fault.label) needs the whole-node simulator")
+    case .partition, .isolate, .cut, .clog, .slowNetwork, .heal, .changeValidators:
+      preconditionFailure("\(fault.label) is not a fault of one node")
+    }
+    return true
+  }
+
+  /// Returns whether the fault affects any link.
+  private func disruptLinks(_ fault: Fault) -> Bool {
+    let links = fault.links(nodeCount: nodes.count)
+    let until = now + (fault.duration ?? Self.endless)
+    if case .slowNetwork(let delay) = fault.kind {
+      for link in links { change { $0.slow(link.from, link.to, by: delay, until: until) } }
+    } else if fault.kind == .clog {
+      for link in links { change { $0.clog(link.from, link.to, until: until) } }
+    } else if fault.kind == .cut {
+      cut(links, partition: nil, for: fault.duration)
+    } else if !links.isEmpty {
+      let sides = fault.sides(nodeCount: nodes.count)
+      ledger.partitions.append(PartitionInterval(sides, from: now.nanoseconds))
+      cut(links, partition: ledger.partitions.count - 1, for: fault.duration)
+    }
+    return !links.isEmpty
+  }
+
+  private func cut(_ links: [FaultPhase.Link], partition: Int?, for duration: TimeSpan?) {
+    for link in links { change { $0.cut(link.from, link.to) } }
+    timeOutCutLinks()
+    schedule(.cut(links, partition: partition, healCount: faults.healCount), after: duration)
+  }
+
+  private func schedule(_ end: FaultEnd, after duration: TimeSpan?) {
+    if let duration { queue.add(.faultEnd(end), at: now + duration) }
   }
 
   private func pause(_ node: Int, for duration: TimeSpan) {
     let end =
       scenario.isOperated ? now + duration : min(now + duration, .origin + scenario.duration)
     nodes[node].pausedUntil = max(nodes[node].pausedUntil, end)
+    timelineRecorder?.record(.paused, of: node, from: now, for: duration)
     dropRoutes(of: node)
   }
 
   private func heal() {
     change { $0.heal() }
+    faults.healCount += 1
     ledger.partitions.heal(at: now.nanoseconds)
-  }
-
-  private func isolate(_ node: Int) { partition([[node], nodes.indices.filter { $0 != node }]) }
-
-  private func forEachLeaderLink(_ isOutbound: Bool, _ body: (_ from: Int, _ to: Int) -> Void) {
-    guard let leader else { return }
-    for other in nodes.indices where other != leader {
-      if isOutbound { body(leader, other) } else { body(other, leader) }
-    }
-  }
-
-  private func partition(_ groups: [[Int]]) {
-    ledger.partitions.append(
-      PartitionInterval(groups.filter { !$0.isEmpty }, from: now.nanoseconds))
-    for (left, group) in groups.enumerated() {
-      for (right, other) in groups.enumerated() where left != right {
-        for from in group {
-          for to in other { change { $0.cut(from, to) } }
-        }
-      }
-    }
-    timeOutCutLinks()
   }
 
   /// Ends the fault phase: heals all faults, starts all nodes and stops the clients.
@@ -119,6 +190,6 @@ extension World {
   }
 
   func scheduleChaos() {
-    for step in scenario.chaosSteps(&faultRandom) { queue.add(.fault(step.fault), at: step.at) }
+    for step in scenario.chaosSteps(&faultRandom) { queue.add(.step(step), at: step.at) }
   }
 }

@@ -116,7 +116,7 @@ extension World {
     crashNode(index)
     nodes[index].disk.truncate(after: position)
     queue.add(
-      .fault(.start(index)), at: now + .milliseconds(chainRandom.next(in: 20...2_000)))
+      .fault(Fault(.start, node: index)), at: now + .milliseconds(chainRandom.next(in: 20...2_000)))
   }
 
   private func reply(_ event: FinalityPlaneEvent, to index: Int) {

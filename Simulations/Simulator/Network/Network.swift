@@ -77,12 +77,13 @@ struct Network {
   let conditions: Scenario.Network
   private(set) var links: [Link]
   private let distances: [TimeSpan?]
-  private var cuts: [Bool]
+  /// Per link, the number of faults that cut it.
+  private var cuts: [Int]
   private var clogs: [Instant]
   /// The third node that carries the packets of each pair whose link is broken.
   private var relays: [PairIndex: Int] = [:]
-  /// An extra delay for every message, and when it ends.
-  var slowdown = (delay: TimeSpan.zero, until: Instant.origin)
+  /// Per link, an extra delay for every message, and when it ends.
+  private var slowdowns: [(delay: TimeSpan, until: Instant)]
   /// Per pair: whether a dial is scheduled, and the number of consecutive failures.
   private var dials: [(isScheduled: Bool, failures: UInt64)]
   private var nextConnection: UInt64 = 1
@@ -94,7 +95,8 @@ struct Network {
     conditions = scenario.network
     let count = nodeCount * nodeCount
     links = Array(repeating: Link(), count: count)
-    cuts = Array(repeating: false, count: count)
+    cuts = Array(repeating: 0, count: count)
+    slowdowns = Array(repeating: (.zero, .origin), count: count)
     clogs = Array(repeating: .origin, count: count)
     dials = Array(repeating: (false, 0), count: count)
     random = Xoshiro256(seed: seed, purpose: "network")
@@ -115,11 +117,11 @@ struct Network {
 
   func isOpen(_ from: Int, _ to: Int) -> Bool { isDirect(from, to) || relay(from, to) != nil }
 
-  func isDirect(_ from: Int, _ to: Int) -> Bool { !cuts[from * nodeCount + to] }
+  func isDirect(_ from: Int, _ to: Int) -> Bool { cuts[from * nodeCount + to] == 0 }
 
   /// Whether any link is cut, clogged or slow.
   func isDisturbed(at now: Instant) -> Bool {
-    cuts.contains(true) || clogs.contains { $0 > now } || slowdown.until > now
+    cuts.contains { $0 > 0 } || clogs.contains { $0 > now } || slowdowns.contains { $0.until > now }
   }
 
   /// Whether a node has working links to both ends of a pair, as a relay needs.
@@ -147,12 +149,23 @@ struct Network {
     isOpen(pair.low, pair.high) && isOpen(pair.high, pair.low)
   }
 
-  mutating func cut(_ from: Int, _ to: Int) { cuts[from * nodeCount + to] = true }
+  mutating func cut(_ from: Int, _ to: Int) { cuts[from * nodeCount + to] += 1 }
+
+  /// Undoes one `cut`.
+  mutating func mend(_ from: Int, _ to: Int) {
+    precondition(!isDirect(from, to), "the link from \(from) to \(to) is not cut")
+    cuts[from * nodeCount + to] -= 1
+    if isDirect(from, to), isDirect(to, from) { relays[PairIndex(from, to)] = nil }
+  }
+
+  mutating func slow(_ from: Int, _ to: Int, by delay: TimeSpan, until: Instant) {
+    slowdowns[from * nodeCount + to] = (delay, until)
+  }
 
   mutating func heal() {
     relays = [:]
-    slowdown.until = .origin
-    for index in cuts.indices { cuts[index] = false }
+    for index in slowdowns.indices { slowdowns[index].until = .origin }
+    for index in cuts.indices { cuts[index] = 0 }
     for index in clogs.indices { clogs[index] = .origin }
   }
 
@@ -283,6 +296,7 @@ struct Network {
         TimeSpan(
           nanoseconds: distance.nanoseconds + random.next(in: 0...distance.nanoseconds / 10))
       } ?? conditions.delay.pick(&random)
+    let slowdown = slowdowns[from * nodeCount + to]
     return max(now, clogs[from * nodeCount + to]) + delay
       + (now < slowdown.until ? slowdown.delay : .zero)
   }

@@ -90,8 +90,8 @@ final class SimulatedOperator {
   func begin(_ fault: OperationsPlan.Disturbance) throws(Stopped) {
     let duration = TimeSpan.milliseconds(fault.milliseconds)
     switch fault.kind {
-    case .crash(let node): world.injectFault(.crashFor(node, duration))
-    case .pause(let node): world.injectFault(.pause(node, duration))
+    case .crash(let node): world.injectFault(Fault(.crash, node: node, for: duration))
+    case .pause(let node): world.injectFault(Fault(.pause, node: node, for: duration))
     case .partition(let side):
       world.injectFault(.partition([side, world.nodes.indices.filter { !side.contains($0) }]))
       world.queue.add(.fault(.heal), at: world.now + duration)
