@@ -35,6 +35,27 @@ import Testing
     #expect(ScenarioPlan.refusals(of: scenario, isDeployed: true) == ["crash", "wipe"])
   }
 
+  @Test func `accepts stops, joins and signed swarms, except on a deployed cluster`() throws {
+    let scenario = try Scenario(
+      name: "x", parsing: "signed\nat 1s stop 2\nat 2s join 5\nexpect progress\nexpect healthy")
+    #expect(ScenarioPlan.refusals(of: scenario) == [])
+    #expect(ScenarioPlan.refusals(of: scenario, isDeployed: true) == ["signed", "stop", "join"])
+  }
+
+  @Test(arguments: [false, true])
+  func `skips no lockers, watchers or followers`(isSimulated: Bool) throws {
+    let scenario = try Scenario(name: "x", parsing: "commands 1 lockers 1 watchers 1\nfollowers 1")
+    #expect(ScenarioPlan.skipped(of: scenario, isSimulated: isSimulated) == [])
+  }
+
+  @Test(arguments: [
+    ("kill leader for 1s", "kill -9 of leader 2"), ("kill 1,2", "kill -9 of 2"),
+    ("power loss all for 1s", "power loss 2"),
+  ]) func `labels a fault by the node that it hits`(text: String, label: String) throws {
+    let scenario = try Scenario(name: "x", parsing: "at 1s \(text)")
+    #expect(scenario.steps.map { ScenarioPlan.label(of: $0.fault, at: 1) } == [label])
+  }
+
   @Test func `uses one base name for its HTML and SVG files`() {
     for name in ["/a/b", "/a/b.html", "/a/b.svg"] {
       let files = DrillCommands.pictureFiles(name)

@@ -27,15 +27,17 @@ import Testing
     try #require(PeerKey(Array(repeating: UInt8(node + 1), count: 32)))
   }
 
-  @Test func `links have no faults initially or after healing`() throws {
-    var links = LinkFaults(nodeCount: 5, network: nil)
-    for node in 0..<5 { #expect(links.links(of: node).isEmpty) }
-    links.partition([[0, 1], [2, 3, 4]])
-    links.slow(1, delay: .milliseconds(5), lossMillionths: 10)
-    links.setDelay(from: 3, to: 4, .seconds(1))
-    links.heal()
+  @Test func `links have no faults initially`() throws {
+    let links = LinkFaults(nodeCount: 5, network: nil)
     for node in 0..<5 { #expect(try faults(links, of: node).isEmpty) }
     #expect(!links.isDisrupted)
+  }
+
+  @Test func `the longest of several delays applies`() throws {
+    var links = LinkFaults(nodeCount: 5, network: nil)
+    links.setDelay(from: 3, to: 4, .seconds(2))
+    links.setDelay(from: 3, to: 4, .seconds(1))
+    #expect(try faults(links, of: 3).map(\.delayNanoseconds) == [2_000_000_000])
   }
 
   @Test func `a partition blocks both directions between groups and no other link`() throws {

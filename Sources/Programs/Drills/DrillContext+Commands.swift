@@ -19,6 +19,19 @@ extension DrillContext {
     return output
   }
 
+  /// Starts a command in its own process group, with its output appended to files, and returns its
+  /// process ID.
+  func launch(_ arguments: [String], program: String? = nil, output: String, errors: String) throws
+    -> Int32
+  {
+    var launch = ProcessLaunch(
+      program: program ?? launcher.program, arguments: arguments, input: .nothing,
+      output: .appending(output), errorOutput: .appending(errors), relation: .group)
+    // The user's defaults are for another cluster.
+    for name in ["SWARM", "TOKEN", "SIGNING_KEY"] { launch.environment["SWARMORACLE_" + name] = "" }
+    return try launch.start()
+  }
+
   /// Runs a command, and returns whether it succeeded and its output without the trailing newline.
   func execute(_ arguments: [String], program: String? = nil, meanwhile: () throws -> Void = {})
     throws -> (
@@ -27,12 +40,7 @@ extension DrillContext {
   {
     let files = ["command.out", "command.err"].map { Files.resolve($0, in: directory) }
     for file in files where Files.exists(file) { try Files.remove(file) }
-    var launch = ProcessLaunch(
-      program: program ?? launcher.program, arguments: arguments, input: .nothing,
-      output: .appending(files[0]), errorOutput: .appending(files[1]), relation: .group)
-    // The user's defaults are for another cluster.
-    for name in ["SWARM", "TOKEN", "SIGNING_KEY"] { launch.environment["SWARMORACLE_" + name] = "" }
-    let process = try launch.start()
+    let process = try launch(arguments, program: program, output: files[0], errors: files[1])
     var status: Int32?
     do {
       let name = arguments.prefix(2).joined(separator: " ")

@@ -34,8 +34,6 @@ package struct LinkFaults: Sendable {
   private var blockedLinks: Set<DirectedLink> = []
   private var delays: [DirectedLink: TimeSpan] = [:]
   private var lossRates: [Int: UInt64] = [:]
-  /// The sides of the current partition, for display.
-  package private(set) var groups: [[Int]] = []
 
   /// Starts with the scenario's own network and no faults.
   package init(nodeCount: Int, network: Scenario.Network?) {
@@ -63,7 +61,6 @@ package struct LinkFaults: Sendable {
 
   /// Partitions the groups from each other; nodes in no group are not affected.
   package mutating func partition(_ groups: [[Int]]) {
-    self.groups = groups
     for (index, group) in groups.enumerated() {
       for (other, peers) in groups.enumerated() where other != index {
         for node in group {
@@ -73,24 +70,15 @@ package struct LinkFaults: Sendable {
     }
   }
 
-  /// Partitions one node from all others.
-  package mutating func isolate(_ node: Int) {
-    partition([[node], (0..<nodeCount).filter { $0 != node }])
-  }
-
   /// Drops all packets in one direction.
   package mutating func block(from: Int, to: Int) {
     blockedLinks.insert(DirectedLink(from: from, to: to))
   }
 
-  /// Delays packets in one direction.
+  /// Delays packets in one direction, unless they already have a longer delay.
   package mutating func setDelay(from: Int, to: Int, _ delay: TimeSpan) {
-    delays[DirectedLink(from: from, to: to)] = delay
-  }
-
-  /// Removes the delay in one direction.
-  package mutating func clearDelay(from: Int, to: Int) {
-    delays[DirectedLink(from: from, to: to)] = nil
+    let link = DirectedLink(from: from, to: to)
+    delays[link] = max(delay, delays[link] ?? .zero)
   }
 
   /// Delays a node's outgoing packets, and adds loss in both directions.
@@ -100,14 +88,6 @@ package struct LinkFaults: Sendable {
       delays[DirectedLink(from: node, to: peer)] = delay
     }
     lossRates[node] = lossMillionths
-  }
-
-  /// Removes all faults, except the scenario's baseline delay and loss.
-  package mutating func heal() {
-    blockedLinks = []
-    delays = [:]
-    lossRates = [:]
-    groups = []
   }
 
   /// Returns the faults that a node must inject, ordered by peer.

@@ -35,10 +35,10 @@ struct LieChecker: Sendable {
   private let operatorToken: String
   private let state = Monitor(State())
 
-  /// Creates a signed swarm on all nodes and starts its agents; `nil` if no node lies.
+  /// Creates a signed swarm on the founders and starts its agents; `nil` if the scenario has none.
   init?(_ scenario: Scenario, _ injector: FaultInjector, _ context: DrillContext) throws {
-    guard !scenario.liars.isEmpty else { return nil }
-    nodes = injector.cluster.file.nodes
+    guard scenario.hasSignedSwarm else { return nil }
+    nodes = injector.target.founders.map { injector.cluster.file.nodes[$0] }
     operatorToken = injector.target.operatorToken
     honest = nodes.indices.filter { !scenario.liars.contains($0) }
     swarm = try SignedSwarm(on: nodes, of: injector.cluster, context)
@@ -63,8 +63,10 @@ struct LieChecker: Sendable {
   /// Reads the honest nodes' data, and returns the invariants that were exercised.
   func check(_ events: [FaultInjector.Event]) -> [ControlVerdict.Expectation] {
     attempt(.silent) {
-      for silence in events where silence.label.hasSuffix(Lie.silent.rawValue) {
-        let end = events.first { $0.at >= silence.at && $0.label == Fault.heal.label }?.at ?? .max
+      for silence in events
+      where silence.isDisruptive && silence.label.hasSuffix(Lie.silent.rawValue) {
+        let endings = [Fault.heal.label, ScenarioPlan.endLabel(of: silence.label)]
+        let end = events.first { $0.at >= silence.at && endings.contains($0.label) }?.at ?? .max
         guard
           state.value.decisions.contains(where: {
             $0.lowerBound >= silence.at && $0.upperBound <= end

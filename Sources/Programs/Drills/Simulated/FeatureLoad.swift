@@ -32,18 +32,18 @@ struct FeatureLoad {
     if features.contains(.panels) { kinds.append(.consultation) }
     if !kinds.isEmpty {
       clients = OperationsClients(
-        fixture: try WriteFixture(target.urls, operatorToken: target.operatorToken), kinds: kinds)
+        fixture: try WriteFixture(founderURLs, operatorToken: target.operatorToken), kinds: kinds)
       // There are two clients, and a kind has about eight writes.
       if scenario.memoriesPerSecond > 0 {
         clients?.pauseMilliseconds = Int(16_000 / scenario.memoriesPerSecond)
       }
-      clients?.maySyncsFail = scenario.steps.contains {
-        if case .failSync = $0.fault { true } else { false }
-      }
-      setMembers(Array(target.ids.indices))
+      clients?.maySyncsFail = scenario.steps.contains { $0.fault.kind == .failSync }
+      setMembers(target.founders)
     }
     try createSwarms()
   }
+
+  private var founderURLs: [String] { target.founders.map { target.urls[$0] } }
 
   func loseDisk(of node: Int) { clients?.writes.update { $0.loseDisk(of: node) } }
 
@@ -112,15 +112,16 @@ struct FeatureLoad {
   private mutating func createSwarms() throws {
     let hasQueue = scenario.full.features.contains(.queue)
     let admin = target.operatorClient(0, .faultTolerant)
+    let founders = target.founders.map { target.ids[$0] }
     // Retention runs in a swarm other than `main`, and a queue between two such swarms.
     var count = max(scenario.swarmCount, 1)
     if scenario.retentionSeconds != nil { count = max(count, 2) }
     if hasQueue { count = max(count, 3) }
     for number in stride(from: 2, through: count, by: 1) {
-      let hosts = number == 2 ? target.ids.prefix(scenario.movingHosts ?? 4) : target.ids.suffix(4)
+      let hosts = number == 2 ? founders.prefix(scenario.movingHosts ?? 4) : founders.suffix(4)
       var writes = SwarmWrites(
         try TrialSwarm(
-          "swarm-\(number)", ["hosts": .strings(Array(hosts))], by: admin, at: target.urls))
+          "swarm-\(number)", ["hosts": .strings(Array(hosts))], by: admin, at: founderURLs))
       writes.pauseMilliseconds = 300
       if hasQueue, number < 4 { writes.peer = "swarm-\(5 - number)" }
       if let seconds = scenario.retentionSeconds {
@@ -137,11 +138,12 @@ struct FeatureLoad {
   ) {
     var attempt = 0
     var step = 0
-    while count < target.ids.count, threads.wait(until: SystemClock.nanoseconds + 500_000_000) {
+    let founderCount = target.founders.count
+    while count < founderCount, threads.wait(until: SystemClock.nanoseconds + 500_000_000) {
       attempt += 1
-      let client = target.operatorClient(attempt % target.ids.count, .probe(milliseconds: 2_000))
+      let client = target.operatorClient(attempt % founderCount, .probe(milliseconds: 2_000))
       let isAdding = step.isMultiple(of: 2)
-      let host = target.ids[(step / 2 + (isAdding ? count : 0)) % target.ids.count]
+      let host = target.ids[(step / 2 + (isAdding ? count : 0)) % founderCount]
       // A request that a fault has failed is repeated.
       guard let hosts = try? client.get(path)["hosts"]?.array,
         hosts.allSatisfy({ $0["state"] == "active" })
@@ -155,7 +157,7 @@ struct FeatureLoad {
   private func check(_ writes: SwarmWrites, at members: [Int]) throws {
     var writes = writes
     writes.swarm.nodes = members.map { target.urls[$0] }
-    if scenario.nodeCount == 1, scenario.steps.contains(where: { $0.fault == .corrupt(0) }) {
+    if scenario.nodeCount == 1, scenario.steps.contains(where: { $0.fault.kind == .corrupt }) {
       try retry {
         guard try target.operatorClient(0, .once).text("/v1/status").contains("swarms-orphaned")
         else { throw WorkFailure("it is not kept as an orphan") }
@@ -170,7 +172,7 @@ struct FeatureLoad {
     try retry(writes.verify)
     // Rows that a clock jump has stamped too late stay that much longer.
     let delay = scenario.steps.reduce(Int(scenario.retentionSeconds ?? 0) * 1_000) { sum, step in
-      if case .clockJump(_, let jump) = step.fault { sum + Int(max(0, jump)) } else { sum }
+      if case .clockJump(let jump) = step.fault.kind { sum + Int(max(0, jump)) } else { sum }
     }
     if delay <= 600_000 { try retry(extraMilliseconds: delay, writes.verifyExpiry) }
   }

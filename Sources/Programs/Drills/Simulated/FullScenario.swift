@@ -19,7 +19,7 @@ package struct FullScenario: Sendable {
     }.filter { !$0.isEmpty && !$0.hasPrefix("chaos") && !$0.hasPrefix("seed") }
     var random = Xoshiro256(seed: seed, purpose: "chaos")
     for step in file.scenario.chaosSteps(&random) where step.fault != .partition([[0], []]) {
-      statements.append("at \(step.at.nanoseconds / 1_000_000)ms \(step.fault.label)")
+      statements.append(step.statement)
     }
   }
 

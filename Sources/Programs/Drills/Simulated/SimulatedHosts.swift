@@ -1,5 +1,4 @@
 internal import Configuration
-internal import JSONText
 internal import Platform
 internal import Primitives
 internal import ProgramKit
@@ -9,27 +8,23 @@ internal import VirtualOS
 /// The machines of a simulated scenario: their faults, and the service manager and operator that
 /// bring a node back after one.
 final class SimulatedHosts {
-  /// Schedules a recovery, unless the fault phase ends first.
-  typealias Scheduling = (TimeSpan, @escaping () throws -> Void) -> Void
-
   private static let versionVariable = "SWARMORACLE_RULES"
 
-  /// The faults that were left out, with the reasons.
-  private(set) var skippedFaults: [String] = []
   private let scenario: Scenario
   private let kernel: VirtualKernel
   private let context: DrillContext
   private let machines: [VirtualMachine]
-  private var after: Scheduling = { _, _ in }
   /// The nodes whose Raft log is destroyed before their next start.
-  private var pendingDamage: Set<Int> = []
-  /// The nodes that may need `recover`.
-  private var corrupt: Set<Int> = []
+  private(set) var pendingDamage: Set<Int> = []
+  /// Per node, the files with a flipped bit that no parity covers.
+  private(set) var corruptFiles: [Int: [String]] = [:]
   /// The nodes with damage that only a start would find.
   private var needsRestart: Set<Int> = []
   /// The number of active `full disk` faults by node.
   private var fillCounts: [Int: Int] = [:]
-  private var lastVictim: Int?
+  /// The sum of each node's clock jumps, and the part of it that has a duration.
+  private var jumpMilliseconds: [Int: Int64] = [:]
+  private var temporaryJumpMilliseconds: [Int: Int64] = [:]
   /// The end of the fault phase.
   private var end = UInt64.max
 
@@ -60,7 +55,7 @@ final class SimulatedHosts {
       settings.backup = BackupSettings(directory: "backups")
       settings.backup?.everySeconds = 2
     }
-    let rejoins = scenario.steps.contains { if case .rejoin = $0.fault { true } else { false } }
+    let rejoins = scenario.steps.contains { $0.fault.kind == .rejoin }
     if rejoins || scenario.pruning != nil { settings.limits.snapshotBlocks = 32 }
     guard let (keep, absence) = scenario.pruning else { return }
     settings.historySeconds = max(1, Int(keep.nanoseconds / 1_000_000_000))
@@ -69,14 +64,15 @@ final class SimulatedHosts {
   }
 
   /// Starts the fault phase.
-  func begin(_ injector: FaultInjector, after: @escaping Scheduling) {
-    self.after = after
-    end = SystemClock.nanoseconds + scenario.duration.nanoseconds
+  func begin(_ injector: FaultInjector, until end: UInt64) {
+    self.end = end
+    injector.impairedHosts = { [unowned self] in Set(machines.indices.filter(isImpaired)) }
     for machine in machines { machine.crashPointMillionths = scenario.crashPointMillionths }
-    injector.onStart = { [unowned self] node in
+    injector.onStart = { [unowned self, unowned injector] node in
       machines[node].hasFailed = machines[node].freeBytes != nil
       needsRestart.remove(node)
       guard pendingDamage.remove(node) != nil else { return }
+      injector.recordLogLoss(node)
       let control = "\(machines[node].directory)/data/control"
       for name in Files.namesIfReadable(in: control)
       where name.hasPrefix("log-") || name == "hard-state" {
@@ -92,157 +88,124 @@ final class SimulatedHosts {
     }
   }
 
-  /// Injects or skips a fault; false leaves it to the drill.
-  func inject(_ fault: Fault, _ injector: FaultInjector) throws -> Bool {
-    context.console.error("fault: \(fault.label)")
-    if let victim = victim(of: fault, injector) {
-      guard canLoseData(of: victim, injector) else {
-        recordSkip(of: fault, reason: "another node had not recovered its data yet")
-        return true
+  /// Injects a fault of a host. Throws `FaultObstacle` if there is no file for a flip.
+  func inject(
+    _ fault: Fault, into node: Int, _ injector: FaultInjector, _ recoveries: Recoveries
+  ) throws {
+    let machine = machines[node]
+    func inject(_ effect: () throws -> Void, undo: @escaping () -> Void) rethrows {
+      try injector.inject(fault, at: node, effect)
+      recoveries.after(fault.duration) {
+        injector.recover(ScenarioPlan.endLabel(of: ScenarioPlan.label(of: fault, at: node)), undo)
       }
-      lastVictim = victim
     }
-    switch fault {
-    case .hardware(let kind, let nodes): try inject(kind, nodes, injector)
-    case .corrupt(let node):
-      pendingDamage.insert(node)
-      needsRestart.insert(node)
-    case .clockJump(let node, let milliseconds):
-      machines[node].clockOffsetMilliseconds += milliseconds
-    case .slowDisk(let node, let latency, let duration):
-      slowDown(node, by: latency, for: duration, injector)
-    case .failSync(let node, let duration):
-      machines[node].failsNextSync = true
-      after(duration) { [self] in
+    // A slowdown ends by itself.
+    func slowDown(by latency: TimeSpan) {
+      let until = fault.duration.map { min(end, SystemClock.nanoseconds + $0.nanoseconds) } ?? end
+      inject({ machine.slowdowns.append((latency.nanoseconds, until)) }, undo: {})
+    }
+    switch fault.kind {
+    case .corrupt:
+      injector.inject(fault, at: node) {
+        pendingDamage.insert(node)
+        needsRestart.insert(node)
+      }
+    case .hardware(.flip(let name)): try injector.inject(fault, at: node) { try flip(name, node) }
+    case .clockJump(let milliseconds):
+      let isTemporary = fault.duration != nil
+      inject(
+        { jumpClock(of: node, by: milliseconds, isTemporary: isTemporary) },
+        undo: { self.jumpClock(of: node, by: -milliseconds, isTemporary: true) })
+    case .slowDisk(let latency): slowDown(by: latency)
+    case .hardware(.hungDisk): slowDown(by: fault.duration ?? scenario.duration)
+    case .hardware(.fullDisk): inject({ fillDisk(of: node) }, undo: { self.freeDisk(of: node) })
+    case .failSync:
+      injector.inject(fault, at: node) { machine.failsNextSync = true }
+      recoveries.after(fault.duration) { [unowned recoveries] in
         // In a swarm other than `main`, only that swarm has stopped.
-        guard machines[node].hasFailed else { return }
-        try injector.kill(node, .crash(node))
-        try injector.start(node)
+        guard machine.hasFailed else { return }
+        try injector.kill(node)
+        try recoveries.start(node)
       }
-    case .rejoin(let node, let duration):
-      try injector.wipe(node, .wipe(node, duration))
-      after(duration) { try injector.start(node) }
-    case .upgrade(let node, let duration):
-      machines[node].environment[Self.versionVariable] = nil
-      try injector.kill(node, .crash(node))
-      after(duration) { try injector.start(node) }
-    default: return false
-    }
-    injector.record(fault, nil)
-    return true
-  }
-
-  /// Whether earlier actions can explain that this one has failed.
-  func maySkip(_ fault: Fault, _ injector: FaultInjector) -> Bool {
-    guard injector.events.count > 1 || injector.events.contains(where: \.isDisruptive) else {
-      return false
-    }
-    switch fault {
-    case .start, .crash, .crashFor, .wipe, .remove: return false
-    default: return true
+    case .upgrade:
+      try injector.kill(node, fault) { machine.environment[Self.versionVariable] = nil }
+      recoveries.keepDown(node, for: fault.duration)
+    case .hardware(.powerLoss):
+      try injector.kill(node, fault) { kernel.losePower(machine) }
+      recoveries.keepDown(node, for: fault.duration)
+    // open set: all other faults work on real hosts too.
+    default: preconditionFailure("\(fault.label) is not a fault of a host")
     }
   }
 
-  func recordSkip(of fault: Fault, reason: String) {
-    skippedFaults.append("\(fault.label): \(reason)")
-  }
+  /// Whether a `fail sync` still waits for the node's next sync.
+  func failsNextSync(_ node: Int) -> Bool { machines[node].failsNextSync }
 
   /// Restarts the nodes that a fault has stopped, and throws if one has stopped without a fault.
-  func supervise(_ injector: FaultInjector) throws {
-    for node in injector.serving where try !injector.cluster.process(node + 1).isAlive {
-      guard machines[node].hasFailed || corrupt.contains(node) else {
+  func supervise(_ injector: FaultInjector, _ recoveries: Recoveries) throws {
+    for node in injector.running where try !injector.cluster.process(node + 1).isAlive {
+      guard machines[node].hasFailed || corruptFiles[node] != nil else {
         throw try injector.cluster.notReady(node + 1, "exited unexpectedly")
       }
-      try injector.kill(node, .crash(node))
-      after(.seconds(1)) { try injector.start(node) }
+      try injector.kill(node)
+      recoveries.keepDown(node, for: .seconds(1))
     }
   }
 
-  /// Ends all faults, and stops the nodes that need a restart or a repair.
-  func repair(_ injector: FaultInjector) throws {
-    try supervise(injector)
-    for machine in machines {
+  /// Ends all faults, and stops the nodes that need a restart.
+  func endFaults(_ injector: FaultInjector, _ recoveries: Recoveries) throws {
+    try supervise(injector, recoveries)
+    for (node, machine) in machines.enumerated() {
       machine.freeBytes = nil
       machine.slowdowns = []
       machine.failsNextSync = false
       machine.crashPointMillionths = 0
-    }
-    for (node, machine) in machines.enumerated()
-    where machine.hasFailed || corrupt.union(needsRestart).contains(node) {
-      try injector.kill(node, .crash(node))
-      guard corrupt.contains(node) else { continue }
-      do { try recover(node) } catch
-        where "\(error)".contains("the data keys are missing or corrupt")
-      {
-        // Both copies are hit, which costs the disk.
-        try injector.wipe(node, .crash(node))
+      jumpClock(of: node, by: -temporaryJumpMilliseconds[node, default: 0], isTemporary: true)
+      guard machine.hasFailed || needsRestart.contains(node) || corruptFiles[node] != nil else {
+        continue
       }
-      injector.recordDataLoss(node)
+      try injector.kill(node)
+      if corruptFiles[node] != nil { injector.recordDataLoss(node) }
     }
   }
 
-  private func inject(_ fault: HardwareFault, _ nodes: [Int], _ injector: FaultInjector) throws {
-    for node in nodes {
-      let machine = machines[node]
-      switch fault {
-      case .powerLoss(let duration):
-        kernel.losePower(machine)
-        try injector.kill(node, .crash(node))
-        after(duration) { try injector.start(node) }
-      case .flip(let name):
-        let paths = files(below: "\(machine.directory)/data").filter {
-          name.map($0.contains) ?? true
-        }
-        guard let path = kernel.flipBit(of: machine, in: paths, isNewest: name != nil) else {
-          skippedFaults.append("flip \(node + 1): no such file had intact data")
-          continue
-        }
-        needsRestart.insert(node)
-        if name == nil || !HardwareFault.journals.contains(where: path.contains) {
-          corrupt.insert(node)
-        }
-      case .hungDisk(let duration): slowDown(node, by: duration, for: duration, injector)
-      case .fullDisk(let duration):
-        machine.freeBytes = 0
-        // A node must survive this, unless it is just starting.
-        if !AdminRequests.isRunning(machine.directory) { machine.hasFailed = true }
-        fillCounts[node, default: 0] += 1
-        after(duration) { [self] in
-          fillCounts[node]? -= 1
-          if fillCounts[node] == 0 { machine.freeBytes = nil }
-          injector.recordRecovery()
-        }
-      }
+  private func isImpaired(_ node: Int) -> Bool {
+    let machine = machines[node]
+    let isSlow = machine.slowdowns.contains { $0.until > SystemClock.nanoseconds }
+    let hasDiskFault =
+      isSlow || machine.freeBytes != nil || machine.failsNextSync || machine.hasFailed
+    let hasBadData = corruptFiles[node] != nil || needsRestart.contains(node)
+    return hasDiskFault || hasBadData || jumpMilliseconds[node, default: 0] != 0
+  }
+
+  private func jumpClock(of node: Int, by milliseconds: Int64, isTemporary: Bool) {
+    machines[node].clockOffsetMilliseconds += milliseconds
+    jumpMilliseconds[node, default: 0] += milliseconds
+    if isTemporary { temporaryJumpMilliseconds[node, default: 0] += milliseconds }
+  }
+
+  private func flip(_ name: String?, _ node: Int) throws(FaultObstacle) {
+    let machine = machines[node]
+    let paths = files(below: "\(machine.directory)/data").filter { name.map($0.contains) ?? true }
+    guard let path = kernel.flipBit(of: machine, in: paths, isNewest: name != nil) else {
+      throw FaultObstacle("no such file of node \(node + 1) had intact data")
+    }
+    needsRestart.insert(node)
+    if name == nil || !HardwareFault.journals.contains(where: path.contains) {
+      corruptFiles[node, default: []].append(path)
     }
   }
 
-  private func slowDown(
-    _ node: Int, by latency: TimeSpan, for duration: TimeSpan, _ injector: FaultInjector
-  ) {
-    machines[node].slowdowns.append(
-      (latency.nanoseconds, min(end, SystemClock.nanoseconds + duration.nanoseconds)))
-    after(duration, injector.recordRecovery)
+  private func fillDisk(of node: Int) {
+    machines[node].freeBytes = 0
+    // A node must survive this, unless it is just starting.
+    if !AdminRequests.isRunning(machines[node].directory) { machines[node].hasFailed = true }
+    fillCounts[node, default: 0] += 1
   }
 
-  /// Returns the node that loses its data in a fault, if any.
-  private func victim(of fault: Fault, _ injector: FaultInjector) -> Int? {
-    switch fault {
-    case .wipe(let node, _), .rejoin(let node, _), .corrupt(let node): node
-    case .wipeLeader: injector.leader()
-    default: nil
-    }
-  }
-
-  /// The guarantees cover the loss of one node's data at a time.
-  private func canLoseData(of victim: Int, _ injector: FaultInjector) -> Bool {
-    guard let lastVictim, lastVictim != victim, !injector.removed.contains(lastVictim) else {
-      return true
-    }
-    let client = injector.target.operatorClient(lastVictim, injector.target.polling)
-    // A node that does not respond has not recovered.
-    guard let health = try? client.get("/ready") else { return false }
-    let conditions = health["troubles"]?.array ?? []
-    return conditions.allSatisfy { $0["name"] == "network-disturbed" } && pendingDamage.isEmpty
+  private func freeDisk(of node: Int) {
+    fillCounts[node]? -= 1
+    if fillCounts[node] == 0 { machines[node].freeBytes = nil }
   }
 
   private func recover(_ node: Int) throws {
