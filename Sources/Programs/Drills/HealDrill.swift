@@ -155,7 +155,7 @@ struct HealDrill: Drill {
     partition([Array(ring.prefix(half)), Array(ring.dropFirst(half))], injector)
     try hold(HealDrill.pauseMilliseconds, injector, signals)
     updateMaximum(&longestTurn, from: victim, injector)
-    try injector.kill(victim, .crash(victim))
+    try injector.kill(victim)
     try hold(HealDrill.partitionMilliseconds - HealDrill.pauseMilliseconds, injector, signals)
     injector.heal()
     try hold(HealDrill.pauseMilliseconds, injector, signals)
@@ -163,10 +163,7 @@ struct HealDrill: Drill {
   }
 
   private func partition(_ groups: [[Int]], _ injector: FaultInjector) {
-    injector.change(.partition(groups)) { links in
-      links.heal()
-      links.partition(groups)
-    }
+    injector.disruptLinks(.partition(groups))
   }
 
   /// Waits for `milliseconds`, and until every running node has applied the link faults.

@@ -66,7 +66,7 @@ final class DrillMonitor {
   func updateNodes(from injector: FaultInjector) {
     state.update {
       $0.serving = injector.serving
-      $0.removed = injector.removed
+      $0.removed = injector.nonMembers
     }
   }
 

@@ -111,7 +111,7 @@ struct ScenarioChecker {
     let losses = injector.dataLosses
     return try Threads.map(members) { [target = injector.target] node in
       // A node has no proofs from before its snapshot. Its rows equal those of the others.
-      let hasHistory = !isPruned && losses[node] == nil
+      let hasHistory = !isPruned && losses[node] == nil && !target.joiners.contains(node)
       // Retry when a node reports overload.
       let client = target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
       var missing: [String] = []
@@ -183,7 +183,7 @@ struct ScenarioChecker {
   /// Whether the clocks stay within the 250 ms of each other that deadlines assume.
   private var areClocksClose: Bool {
     scenario.clockSkew <= .milliseconds(100)
-      && !scenario.steps.contains { if case .clockJump = $0.fault { true } else { false } }
+      && !scenario.steps.contains { if case .clockJump = $0.fault.kind { true } else { false } }
   }
 
   /// Whether every majority of voters intersects every quorum of validators. A quorum of ten
@@ -191,8 +191,8 @@ struct ScenarioChecker {
   /// host is both a voter and a validator.
   private var doQuorumsIntersect: Bool {
     let changesRoles = scenario.steps.contains {
-      switch $0.fault {
-      case .setRole, .remove, .changeValidators: true
+      switch $0.fault.kind {
+      case .join, .setRole, .remove, .changeValidators: true
       // open set: all other faults leave the roles alone.
       default: false
       }
