@@ -54,8 +54,9 @@ enum ClusterCommands {
         another node, the leader if possible: alive, suspect, down, left or removed;
         PARTITIONED means that it cannot reach a majority. LAG counts the bundles (batches
         of writes) that it lacks. ROOT and ROWS are digests of its logs and tables. Health
-        conditions and their remedies follow the table. Exits with 1 if a member does not
-        respond or the digests differ.
+        conditions and their remedies follow the table, and a note for each region whose loss
+        would stop a consistency level. Exits with 1 if a member does not respond or the
+        digests differ.
         """,
       options: [
         directoryOption, .output, .flag("watch", letter: "w", "refresh every second"),

@@ -60,6 +60,8 @@ package struct ClusterReport: Sendable {
   private let removed: Set<String>
   /// The error if no node responded because the credentials were rejected.
   private(set) var refusal: (any Error)?
+  /// The ids of the validators of `main`; empty unless they were queried.
+  package var validators: [String] = []
 
   package init(cluster: String, nodes: [Node], removed: Set<String> = []) {
     self.cluster = cluster
@@ -231,7 +233,7 @@ package struct ClusterReport: Sendable {
   }
 
   /// The nodes that were not removed.
-  private var members: [Node] { nodes.filter { !isRemoved($0) } }
+  var members: [Node] { nodes.filter { !isRemoved($0) } }
 
   private func stateCell(_ entry: Node) -> Table.Cell {
     if entry.status != nil { return .init("up", .green) }
@@ -273,7 +275,7 @@ package struct ClusterReport: Sendable {
       ])
     }
     return table.text(console) + verdict(console) + "\n"
-      + (protection.summaries
+      + (protection.summaries + regionNotes
       + (conditions + protection.findings).map { console.colored($0, .yellow) }).map { $0 + "\n" }
       .joined()
   }
@@ -336,6 +338,7 @@ package struct ClusterReport: Sendable {
       "cluster": .string(cluster),
       "rootsEqual": areRootsEqual.map { .bool($0) } ?? .null,
       "nodes": .array(entries), "protection": .array(protection.map(\.json)),
+      "regionRisks": regionRisksJSON,
     ]
   }
 }

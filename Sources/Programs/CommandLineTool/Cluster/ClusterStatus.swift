@@ -20,9 +20,11 @@ struct ClusterStatus {
   func run() throws -> Int32 {
     var previous: ClusterReport?
     while true {
-      let report = try source.query(after: previous)
+      var report = try source.query(after: previous)
       // In later rounds the error may be only a failed handshake with a stopping node.
       if previous == nil, let refusal = report.refusal { throw refusal }
+      // The table matters most when requests fail; the notes then say nothing about `final`.
+      if report.spansRegions { report.validators = (try? source.validators()) ?? [] }
       previous = report
       if wantsJSON {
         console.write(report.json)
@@ -75,5 +77,11 @@ struct ReportSource {
     var cluster = try LocalCluster(opening: directory, launcher: .thisProgram())
     cluster.credentials = credentials
     return try ClusterReport(querying: cluster, orElse: endpoints)
+  }
+
+  /// Returns the ids of the validators of `main`.
+  func validators() throws -> [String] {
+    let client = credentials.client(endpoints, retryPolicy: .probe(milliseconds: 2_000))
+    return try ValidatorsView(from: client.read(ValidatorCommands.path)).voterIDs
   }
 }

@@ -20,11 +20,17 @@ package struct ControlView: ResponseDecodable, Sendable {
     package let state: String
     /// The highest protocol version that it supports: 0 if unknown, `nil` if not reported.
     package let protocolVersion: Int64?
+    /// Empty if it has none or the responding node has not learned it, `nil` if not reported.
+    package let region: String?
+    /// The assigned role; `nil` if the node was removed, or if not reported.
+    package let role: MemberView.Role?
 
     package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       id = try decoder.field("node")
       state = try decoder.field("state")
       protocolVersion = try decoder.field(ifPresent: "rules")
+      region = try decoder.field(ifPresent: "region")
+      role = try decoder.field(ifPresent: "role")
     }
   }
 

@@ -9,12 +9,15 @@ package struct StatusView: ResponseDecodable, Sendable {
     package let isConnected: Bool
     /// The number of bundles that the peer was last known to lack.
     package let behindBundles: Int64
+    /// `nil` until it is measured.
+    package let roundTripMicroseconds: Int64?
 
     package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       id = try decoder.field("node")
       address = try decoder.field("address")
       isConnected = try decoder.field("connected")
       behindBundles = try decoder.field("behindBundles")
+      roundTripMicroseconds = try decoder.field(ifPresent: "roundTripMicroseconds")
     }
   }
 
