@@ -692,8 +692,8 @@ let testTargets: [Target] = [
     "CommandLineToolTests",
     [
       "AgentAPI", "Archives", "CommandLineTool", "Configuration", "Crypto", "HTTPClient",
-      "JSONText", "ModelAgents", "Platform", "Primitives", "ProgramKit", "ProgramTestKit",
-      "ProofFiles", "Records",
+      "JSONText", "ModelAgents", "OfflineTools", "Platform", "Primitives", "ProgramKit",
+      "ProgramTestKit", "ProofFiles", "Records", "ScenarioLanguage",
     ], exclude: ["Golden"]),
   tests("DatabaseTests", ["Database", "Platform", "Primitives", "Records", "StorageTestKit"]),
   tests(

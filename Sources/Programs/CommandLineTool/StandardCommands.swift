@@ -20,7 +20,8 @@ extension Tool {
       [
         SimulateCommand.command {
           standard(openAPI: openAPI, runNode: runNode).run($0, console: $1)
-        }, SimulateFinalityCommand.command, EvaluateCommand.command,
+        }, SimulateFailuresCommand.command { try ReportSource.layout($0) },
+        SimulateFinalityCommand.command, EvaluateCommand.command,
       ],
       BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingCommand.spell],
     ]

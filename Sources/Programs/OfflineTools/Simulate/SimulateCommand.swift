@@ -29,6 +29,8 @@ package enum SimulateCommand {
     `membership` grows one node to four, replaces one and drains one, under faults. Then a
     Byzantine member tries to change the validators without the operator key.
 
+    `simulate failures` shows what a cluster survives; it has its own help.
+
     `--nightly` runs the campaigns that are too slow for every commit: core scenarios and
     `operations` over many seeds, the scenarios and campaigns of `simulate-finality`,
     and a search for every planted bug. It takes hours on two cores.
