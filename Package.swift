@@ -389,7 +389,7 @@ let runtime: [Target] = [
 
 let simulations: [Target] = [
   .target(
-    name: "Histories", dependencies: ["JSONText"],
+    name: "Histories", dependencies: ["JSONText", "Primitives"],
     path: "Simulations/Histories", swiftSettings: settings + optimized),
   .target(
     name: "ScenarioLanguage",

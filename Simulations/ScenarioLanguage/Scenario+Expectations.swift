@@ -1,11 +1,11 @@
 package import Histories
-internal import Primitives
+package import Primitives
 
-/// A bound on the time between two acknowledged writes of one level.
+/// A bound on the wait for one level.
 struct GapBound: Sendable {
   let tier: WriteTier
   let longest: TimeSpan
-  /// Whether it holds for the writes of each node alone.
+  /// Whether it holds at every node, and not only at some node.
   let isPerNode: Bool
 }
 
@@ -13,12 +13,27 @@ extension Scenario {
   /// Whether the scenario has any of `gapBounds`.
   package var hasGapBounds: Bool { !gapBounds.isEmpty }
 
+  /// The time for which a probe waits. It grows with the scenario's delays, since a level that is
+  /// slower than this counts as unavailable.
+  package var probeTimeout: TimeSpan {
+    let delays = network.distances.map(\.delay) + [network.delay.longest]
+    let slowdowns = steps.compactMap { step -> TimeSpan? in
+      if case .slowNetwork(let delay, _) = step.fault { return delay }
+      if case .slowDisk(_, let latency, _) = step.fault { return latency }
+      return nil
+    }
+    let step = [delays, slowdowns, [diskLatency.longest]].reduce(0) {
+      $0 + ($1.max()?.nanoseconds ?? 0)
+    }
+    return TimeSpan(nanoseconds: min(2_000_000_000 + 12 * step, 30_000_000_000))
+  }
+
   /// Evaluates the workload expectations, for the simulator and for drills. One that was never
   /// exercised is not met.
   package func expectations(
-    of attempts: [WriteAttempt], _ report: WorkloadReport, during run: ClosedRange<UInt64>
+    of levels: [LevelProbes], calls attempts: [WriteAttempt], _ report: WorkloadReport
   ) -> [ControlVerdict.Expectation] {
-    var results = gapBounds.map { evaluate($0, attempts, during: run) }
+    var results = gapBounds.map { evaluate($0, levels) }
     if clients.count > 0, clients.finalMillionths > 0 {
       let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
       results.append(
@@ -45,28 +60,28 @@ extension Scenario {
     ]
   }
 
-  private func evaluate(
-    _ bound: GapBound, _ attempts: [WriteAttempt], during run: ClosedRange<UInt64>
-  )
-    -> ControlVerdict.Expectation
-  {
+  /// Evaluates `expect commands`, which the core simulator reports under a checker of its own.
+  package func commandExpectation(of levels: [LevelProbes]) -> ControlVerdict.Expectation? {
+    orderedGap.map { evaluate(GapBound(tier: .ordered, longest: $0, isPerNode: false), levels) }
+  }
+
+  private func evaluate(_ bound: GapBound, _ levels: [LevelProbes]) -> ControlVerdict.Expectation {
     let text =
       "\(bound.tier.rawValue) writes pause for at most \(Self.text(bound.longest.nanoseconds))"
       + (bound.isPerNode ? " on every node" : "")
-    var worst = (pause: UInt64(0), location: "")
+    let level = levels.first { $0.tier == bound.tier }
+    var worst = (wait: UInt64(0), location: "")
     for node in bound.isPerNode ? (0..<nodeCount).map(Optional.some) : [nil] {
-      let matching = attempts.filter { node == nil || $0.node == node }
-      let gaps = WriteGaps(of: bound.tier, in: matching, from: run.lowerBound, to: run.upperBound)
       let location = node.map { " on node \($0 + 1)" } ?? ""
-      guard gaps.acknowledged > 0 else {
+      guard let wait = level?.longestWait(at: node) else {
         return .init(
           text, actual: "never exercised: none was acknowledged" + location, isMet: false)
       }
-      if gaps.pauseMax > worst.pause { worst = (gaps.pauseMax, location) }
+      if wait > worst.wait { worst = (wait, location) }
     }
     return .init(
-      text, actual: Self.text(worst.pause) + worst.location,
-      isMet: worst.pause <= bound.longest.nanoseconds)
+      text, actual: Self.text(worst.wait) + worst.location,
+      isMet: worst.wait <= bound.longest.nanoseconds)
   }
 
   private static func text(_ nanoseconds: UInt64) -> String { "\(nanoseconds / 1_000_000) ms" }

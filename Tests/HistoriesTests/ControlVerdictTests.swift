@@ -74,23 +74,35 @@ import Testing
   @Test func `the text form is a table`() {
     var verdict = verdict()
     verdict.nanoseconds = 1_240_000_000
-    verdict.tiers = WriteGaps.ofAllTiers(
-      in: [
-        WriteAttempt(tier: .local, call: 0, returned: 82_000_000, outcome: .acknowledged),
-        WriteAttempt(tier: .local, call: 0, returned: nil, outcome: .unknown),
-      ], faults: [82_000_000], from: 0, to: 1_240_000_000)
+    let attempts = [
+      WriteAttempt(tier: .local, call: 0, returned: 82_000_000, outcome: .acknowledged, node: 0),
+      WriteAttempt(tier: .local, call: 240_000_000, returned: nil, outcome: .unknown, node: 0),
+    ]
+    let phases = [FaultPhase("no fault", from: 0), FaultPhase("kill 1", from: 200_000_000)]
+    let levels = LevelProbes.all(in: attempts, phases: phases, nodeCount: 1, end: 1_240_000_000)
+    verdict.tiers = WriteGaps.all(levels, calls: attempts, faults: [200_000_000])
+    let put = HistoryRecord(
+      client: 1, key: "a", operation: .put(value: "v"), result: .written(version: 1), call: 1,
+      returned: 2)
+    verdict.check(.of([put]))
     let expected = """
       PASS  name  seed 7
 
-        duration                   1.24 s
-        acknowledged writes        1
-        lost                       0
-        leader changes             0
-        revisions, locks, watches  no faults
-        conflicts                  0
+        duration             1.24 s
+        acknowledged writes  1
+        lost                 0
+        leader changes       0
+        control state        linearizable (1 operations on 1 keys)
+        revisions            no faults
+        conflicts            0
 
-        tier   acknowledged  unknown  refused  longest pause  outage median  outage max
-        local             1        1        0         1.16 s           0 ms        0 ms
+        the writes of agents
+        level  acknowledged  unknown  refused    p50    p99  slowest
+        local             1        1        0  82 ms  82 ms    82 ms
+
+        the longest wait for any node, overall and after a fault
+        level  longest pause  outage median  outage max
+        local            1 s            1 s         1 s
 
 
       again: swarmoracle drill name

@@ -93,7 +93,7 @@ extension TimelineChart {
     if timeline.strips.contains(where: { $0.failures.contains { $0 > 0 } }) {
       entries.append((.box("failed"), "unknown or rejected"))
     }
-    if timeline.verdict?.tiers.isEmpty == false { entries.append((.box("gap"), "no success")) }
+    if timeline.verdict?.tiers.isEmpty == false { entries.append((.box("gap"), "unavailable")) }
     if !timeline.questions.isEmpty {
       entries += [
         (.box("pass"), "deadline to settlement"),

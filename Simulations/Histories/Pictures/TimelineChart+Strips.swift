@@ -31,24 +31,18 @@ extension TimelineChart {
     }
   }
 
-  /// Returns a level's unusually long pauses, longest first.
+  /// Returns the intervals in which a level was unavailable, longest first.
   private func markedGaps(of tier: WriteTier) -> [WriteGaps.Gap] {
-    guard let gaps = timeline.verdict?.tiers.first(where: { $0.tier == tier }) else {
-      return []
-    }
-    let threshold = max(gaps.pauseMax / 4, min(gaps.pauseMedian, .max / 4) * 4)
-    return gaps.longestPauses.filter {
-      $0.nanoseconds >= threshold && xPosition($0.end) - xPosition($0.start) >= Self.gapWidthMin
-    }
-    .sorted { ($1.nanoseconds, $0.start) < ($0.nanoseconds, $1.start) }
+    let gaps = timeline.verdict?.tiers.first { $0.tier == tier }?.unavailable ?? []
+    return gaps.filter { xPosition($0.end) - xPosition($0.start) >= Self.gapWidthMin }
+      .sorted { ($1.nanoseconds, $0.start) < ($0.nanoseconds, $1.start) }
   }
 
   private mutating func drawGap(_ gap: WriteGaps.Gap, top: Int, base: Int) {
-    let attempts = gap.attempts == 0 ? "no attempts" : "\(gap.attempts) attempted"
     let since = Milliseconds.brief(gap.start - min(gap.start, timeline.start))
     box(
       "gap", from: xPosition(gap.start), to: xPosition(gap.end), y: top, height: base - top,
-      tooltip: "no success for \(Milliseconds.brief(gap.nanoseconds)) from \(since); \(attempts)")
+      tooltip: "unavailable for \(Milliseconds.brief(gap.nanoseconds)) from \(since)")
   }
 
   /// Labels gaps with their durations, longest first, skipping labels that would overlap.

@@ -19,14 +19,21 @@ extension TimelineChart {
     }
   }
 
-  /// Draws the availability table and question statistics below the legend.
+  /// Returns the rows below the legend: the outages or the availability by side, and the questions.
+  static func reportRows(of verdict: ControlVerdict?) -> [[String]] {
+    guard let report = verdict?.workload else { return [] }
+    let availability = verdict?.phases.map { $0.notes.map { [$0] } } ?? report.availabilityRows
+    return availability + report.summaryLines.map { [$0] }
+  }
+
+  /// Draws the rows below the legend.
   mutating func drawReport() {
-    guard let report = timeline.verdict?.workload else { return }
-    for (number, row) in (report.availabilityRows + report.summaryLines.map { [$0] }).enumerated() {
+    for (number, row) in Self.reportRows(of: timeline.verdict).enumerated() {
       let y = plotBottom + 74 + (number + 1) * Self.reportLineHeight
+      let isHeader = number == 0 && row.count > 1
       for (column, cell) in row.enumerated() {
         let x = Self.left + (column == 0 ? 0 : 150 + 130 * column)
-        let style = (number == 0 ? "strong" : "muted") + (column == 0 ? "" : " end")
+        let style = (isHeader ? "strong" : "muted") + (column == 0 ? "" : " end")
         text(row.count > 1 ? Self.shortened(cell, to: 28) : cell, x: x * 10, y: y, style)
       }
     }

@@ -24,7 +24,7 @@ struct TimelineChart {
     stripsTop = lanesTop + timeline.nodes.count * Self.laneHeight + 20
     let stripCount = timeline.strips.count + (timeline.questions.isEmpty ? 0 : 1)
     plotBottom = stripsTop + stripCount * (Self.stripHeight + Self.stripGap)
-    let reportLines = timeline.verdict?.workload?.lines.count ?? 0
+    let reportLines = Self.reportRows(of: timeline.verdict).count
     height = plotBottom + 74 + (reportLines > 0 ? (reportLines + 1) * Self.reportLineHeight : 0)
   }
 

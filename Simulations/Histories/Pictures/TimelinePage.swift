@@ -44,17 +44,13 @@ enum TimelinePage {
   }
 
   private static func tiers(_ verdict: ControlVerdict, _ page: inout Markup) {
-    let rows = verdict.tierRows
-    guard let head = rows.first else { return }
-    page.element("h2", "Writes by consistency level")
-    page.group("table") { page in
-      header(head, &page)
-      for cells in rows.dropFirst() { row(cells, &page) }
+    for table in verdict.tables {
+      page.element("h2", table.caption.prefix(1).uppercased() + table.caption.dropFirst())
+      page.group("table") { page in
+        header(table.rows[0], &page)
+        for cells in table.rows.dropFirst() { row(cells, &page) }
+      }
     }
-    page.element(
-      "p", ["class": "muted"],
-      "A pause is the time between consecutive successes; an outage is the time from a fault to "
-        + "the next success.")
   }
 
   private static func faults(_ timeline: Timeline, _ page: inout Markup) {
@@ -67,10 +63,7 @@ enum TimelinePage {
       for (number, fault) in faults.enumerated() {
         let at = Milliseconds.seconds(fault.at - timeline.start)
         let node = fault.node.map { timeline.nodes[$0] } ?? "–"
-        let outages = tiers.map { tier in
-          let outage = tier.outages.first { $0.start == fault.at }
-          return outage.map { Milliseconds.brief($0.nanoseconds) } ?? "–"
-        }
+        let outages = tiers.map { Milliseconds.brief($0.outage(at: fault.at).nanoseconds) }
         row(["\(number + 1)", at, fault.label, node] + outages, &page)
       }
     }
@@ -85,7 +78,7 @@ enum TimelinePage {
     if !pauses.isEmpty {
       page.element("h2", "Longest pauses")
       page.group("table") { page in
-        header(["tier", "from", "length", "attempts", "ended by"], &page)
+        header(["level", "from", "length", "attempts", "ended by"], &page)
         for (tier, gap) in pauses {
           let from = Milliseconds.seconds(gap.start - min(start, gap.start))
           let length = Milliseconds.brief(gap.nanoseconds)

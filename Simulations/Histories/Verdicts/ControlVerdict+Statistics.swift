@@ -29,16 +29,31 @@ extension ControlVerdict {
 
   /// The verdict as one JSON object; times are in nanoseconds.
   package var json: [UInt8] {
-    let extra =
+    var extra =
       workload.map { $0.json + [JSONMember(key: "skipped", value: .strings(skippedStatements))] }
       ?? []
+    if let retries {
+      extra.append(JSONMember(key: "retries", value: .number(retries.count)))
+      extra.append(JSONMember(key: "failovers", value: .number(retries.failovers)))
+    }
+    if let phases {
+      extra.append(JSONMember(key: "unavailable", value: .strings(phases.notes)))
+      extra.append(JSONMember(key: "phases", value: phases.json))
+    }
     return Self.object(all + extra.map { Statistic($0.key, $0.value) }).compact
   }
 
-  /// A header row and one row per consistency level.
-  package var tierRows: [[String]] {
-    let rows = tiers.map { Self.statistics(of: $0).filter { !$0.name.isEmpty } }
-    return rows.prefix(1).map { $0.map(\.name) } + rows.map { $0.map(\.value) }
+  /// The tables about the levels: what agents saw, and what the nodes served.
+  var tables: [PhaseReport.Table] {
+    func table(_ caption: String, _ columns: (WriteGaps) -> [Statistic]) -> [PhaseReport.Table] {
+      let rows = tiers.map { [Self.name(of: $0)] + columns($0).filter { !$0.name.isEmpty } }
+      guard let header = rows.first?.map(\.name) else { return [] }
+      return [PhaseReport.Table(caption: caption, rows: [header] + rows.map { $0.map(\.value) })]
+    }
+    let effort = retries.map { ", with \($0.count) retries and \($0.failovers) failovers" } ?? ""
+    return table("the writes of agents" + effort, Self.callStatistics)
+      + table("the longest wait for any node, overall and after a fault", Self.waitStatistics)
+      + (phases?.tables ?? [])
   }
 
   private var all: [Statistic] {
@@ -54,12 +69,12 @@ extension ControlVerdict {
       Statistic("lostWrites", .strings(lostWrites)),
       Statistic("leaderChanges", .number(leaderChanges), "leader changes", "\(leaderChanges)"),
       Statistic(
-        "healNanoseconds", .number(healNanoseconds), hadFaults ? "time to heal" : "",
+        "healNanoseconds", .number(healNanoseconds), hadFaults ? "time to converge" : "",
         healNanoseconds.map(Milliseconds.brief) ?? "never", isFailure: healNanoseconds == nil),
       Statistic("tiers", .array(tiers.map { Self.object(Self.statistics(of: $0)) })),
       Self.statistic(linearizability),
       Statistic(
-        "faults", .number(violations.count), "revisions, locks, watches",
+        "faults", .number(violations.count), guaranteeNames,
         violations.isEmpty ? "no faults" : "\(violations.count) faults",
         isFailure: !violations.isEmpty),
       Statistic("faultLines", .strings(violations.entries.map(\.line))),
@@ -79,12 +94,38 @@ extension ControlVerdict {
     ]
   }
 
+  /// Names only what ran, so that "no faults" claims no more than that.
+  private var guaranteeNames: String {
+    violations.isEmpty ? checkedGuarantees.joined(separator: ", ") : "revisions, locks, watches"
+  }
+
   private static func statistics(of tier: WriteGaps) -> [Statistic] {
-    func outage(_ nanoseconds: UInt64) -> String {
-      tier.outages.isEmpty ? "–" : Milliseconds.brief(nanoseconds)
-    }
+    [name(of: tier)] + callStatistics(of: tier) + waitStatistics(of: tier)
+  }
+
+  private static func name(of tier: WriteGaps) -> Statistic {
+    Statistic("tier", .string(tier.tier.rawValue), "level", tier.tier.rawValue)
+  }
+
+  private static func callStatistics(of tier: WriteGaps) -> [Statistic] {
     func count(_ name: String, _ number: Int) -> Statistic {
       Statistic(name, .number(number), name, Grouped.text(number))
+    }
+    func latency(_ name: String, _ percent: Int) -> Statistic {
+      let value = tier.latencies.percentile(percent)
+      return Statistic(
+        "\(name)Nanoseconds", .number(value), name, value.map(Milliseconds.brief) ?? "–")
+    }
+    return [
+      count("acknowledged", tier.acknowledged), count("unknown", tier.unknown),
+      count("refused", tier.refused), latency("p50", 50), latency("p99", 99),
+      latency("slowest", 100),
+    ]
+  }
+
+  private static func waitStatistics(of tier: WriteGaps) -> [Statistic] {
+    func outage(_ nanoseconds: UInt64) -> String {
+      tier.outages.isEmpty ? "–" : Milliseconds.brief(nanoseconds)
     }
     func gaps(_ gaps: [WriteGaps.Gap]) -> JSONValue {
       .array(
@@ -96,9 +137,6 @@ extension ControlVerdict {
         })
     }
     return [
-      Statistic("tier", .string(tier.tier.rawValue), "tier", tier.tier.rawValue),
-      count("acknowledged", tier.acknowledged), count("unknown", tier.unknown),
-      count("refused", tier.refused),
       Statistic("pauseMedianNanoseconds", .number(tier.pauseMedian)),
       Statistic(
         "pauseMaxNanoseconds", .number(tier.pauseMax), "longest pause",
@@ -131,7 +169,8 @@ extension ControlVerdict {
         "violatedKeys": .strings(report.violatedKeys),
         "undecidedKeys": .strings(report.undecidedKeys),
         "explanation": .strings(report.explanation?.lines ?? []),
-      ], "control state", text, isFailure: report.outcome != .linearizable)
+      ], report.operationCount == 0 ? "" : "control state", text,
+      isFailure: report.outcome != .linearizable)
   }
 
   private static func object(_ statistics: [Statistic]) -> JSONValue {

@@ -2,6 +2,7 @@ extension ControlVerdict {
   /// The verdict as plain text, without a trailing newline.
   package var text: String {
     var lines = ["\(outcome.rawValue)  \(scenario)" + (seed.map { "  seed \($0)" } ?? ""), ""]
+    if let notes = phases?.notes, !notes.isEmpty { lines += notes.map { "  ! \($0)" } + [""] }
     let rows = statistics
     let width = rows.map(\.name.count).max() ?? 0
     lines += rows.map { "  \(Self.pad($0.name, width))  \($0.value)\($0.isFailure ? "  ✗" : "")" }
@@ -21,7 +22,9 @@ extension ControlVerdict {
   }
 
   private var tierLines: [String] {
-    let blocks = [TextTable.lines(tierRows), workload?.lines ?? []].filter { !$0.isEmpty }
+    let tableBlocks = tables.map { [$0.caption] + TextTable.lines($0.rows) }
+    let workloadLines = (phases == nil ? workload?.lines : workload?.summaryLines) ?? []
+    let blocks = (tableBlocks + [workloadLines]).filter { !$0.isEmpty }
     return blocks.isEmpty ? [] : [""] + blocks.flatMap { $0.map { "  " + $0 } + [""] }
   }
 

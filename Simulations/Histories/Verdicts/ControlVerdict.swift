@@ -65,8 +65,14 @@ package struct ControlVerdict: Sendable {
   package var violations = HistoryViolations()
   package var expectations: [Expectation] = []
   package var workload: WorkloadReport?
+  /// What the nodes served; `nil` in the core simulator, which has no probes.
+  package var phases: PhaseReport?
+  /// The attempts that agents repeated, and their moves to another node.
+  package var retries: (count: Int, failovers: Int)?
   /// The statements of the scenario that had no effect.
   package var skippedStatements: [String] = []
+  /// The guarantees of `violations` that the history exercised.
+  private(set) var checkedGuarantees: [String] = []
   /// The number of acknowledged writes missing at the end.
   package private(set) var lostCount = 0
   /// Descriptions of the first lost writes.
@@ -101,6 +107,13 @@ package struct ControlVerdict: Sendable {
     violations.add(RevisionCheck.check(history))
     violations.add(LockCheck.check(history))
     violations.add(WatchCheck.check(history))
+    let results = history.records.map(\.result)
+    let exercised = [
+      ("revisions", results.contains { if case .written = $0 { true } else { false } }),
+      ("locks", results.contains { if case .acquired = $0 { true } else { false } }),
+      ("watches", results.contains { if case .observed = $0 { true } else { false } }),
+    ]
+    checkedGuarantees = exercised.filter(\.1).map(\.0)
   }
 
   /// The number of acknowledged writes at all levels.

@@ -172,14 +172,11 @@ extension World {
         .leaderStability, nil, "\(control.leaders.count) terms had a leader; the limit is \(limit)")
     }
     let currentGap = now.since(control.lastConfirmed ?? .origin)
-    let longest = max(control.longestGap, currentGap)
-    control.statistics.longestGap = longest
-    if let bound = scenario.orderedGap, longest > bound {
-      report(
-        .commandLiveness, nil,
-        "nothing was acknowledged for \(longest.nanoseconds / 1_000_000) ms; "
-          + "\(control.statistics.confirmed) commands in all")
-    }
+    control.statistics.longestGap = max(control.longestGap, currentGap)
+    guard scenario.orderedGap != nil, let expectation = scenario.commandExpectation(of: levels),
+      !expectation.isMet
+    else { return }
+    report(.commandLiveness, nil, "expected that \(expectation.text); found: \(expectation.actual)")
   }
 
   /// Checks the client history at the end of the run: linearizability, revisions, locks and

@@ -9,16 +9,28 @@ extension World {
       + zip(commands.history.records, ledger.commandNodes).compactMap { WriteAttempt($0, node: $1) }
   }
 
+  /// The clients' writes stand in for probes, so an outage here is an upper bound.
+  var levels: [LevelProbes] {
+    LevelProbes.all(
+      in: attempts, phases: ledger.phases, nodeCount: nodes.count,
+      end: min(now.nanoseconds, scenario.duration.nanoseconds))
+  }
+
   var workloadReport: WorkloadReport {
-    WorkloadReport(
-      Availability(attempts, ledger.partitions, nodeCount: nodes.count), questionRecords)
+    WorkloadReport(Availability(levels, ledger.partitions), questionRecords)
+  }
+
+  /// Begins a phase after a fault or a recovery. Only whole nodes report its label.
+  func recordPhase(isDisruptive: Bool) {
+    let stopped = Set(nodes.indices.filter { !nodes[$0].isAlive })
+    ledger.phases.record("", at: now.nanoseconds, isDisruptive: isDisruptive) {
+      $0.stopped = stopped
+    }
   }
 
   func checkExpectations() {
     if let unmet = expectations.first(where: { !$0.isMet }) {
       report(.expectationsHold, nil, "expected that \(unmet.text); found: \(unmet.actual)")
-    } else if scenario.orderedGap != nil, control.statistics.confirmed == 0 {
-      report(.expectationsHold, nil, "'expect commands' was never exercised: none was acknowledged")
     } else if scenario.detection != nil, ledger.detections == 0 {
       report(
         .expectationsHold, nil, "'expect detection' was never exercised: no node was down that long"
@@ -33,8 +45,7 @@ extension World {
       command: "swarmoracle simulate \(options.path ?? scenario.name) --seed \(seed)",
       seed: seed)
     summary.nanoseconds = min(scenario.duration, verdict.simulated).nanoseconds
-    summary.tiers = WriteGaps.ofAllTiers(
-      in: attempts, faults: faults, from: 0, to: summary.nanoseconds)
+    summary.tiers = WriteGaps.all(levels, calls: attempts, faults: faults)
     summary.leaderChanges = max(0, control.leaders.count - 1)
     summary.hadFaults = !faults.isEmpty
     summary.healNanoseconds = verdict.convergedAfter?.nanoseconds
@@ -46,6 +57,6 @@ extension World {
   }
 
   private var expectations: [ControlVerdict.Expectation] {
-    scenario.expectations(of: attempts, workloadReport, during: 0...scenario.duration.nanoseconds)
+    scenario.expectations(of: levels, calls: attempts, workloadReport)
   }
 }

@@ -49,6 +49,7 @@ extension World {
     }
     nodes[index].incarnation += 1
     timelineRecorder?.recordStart(index, at: now)
+    recordPhase(isDisruptive: false)
     resetDriver(of: index)
     rebuildView(of: index)
     beginFeed(of: index)
@@ -140,6 +141,7 @@ extension World {
     recordVersionBeforeCrash(of: index)
     nodes[index].setMachine(nil)
     timelineRecorder?.recordCrash(index, at: now)
+    recordPhase(isDisruptive: true)
     let loss = nodes[index].disk.crash(&diskRandom)
     audit.mix(0x5b, UInt64(loss.stepsKept), UInt64(loss.stepsLost))
     if loss.stepsKept > 0 && loss.stepsLost > 0 { probes[.groupTorn] += 1 }

@@ -38,7 +38,7 @@ enum SampleRun {
         attempts.append(
           WriteAttempt(
             tier: tier, call: call, returned: call + 3 * millisecond,
-            outcome: isFailed ? .unknown : .acknowledged))
+            outcome: isFailed ? .unknown : .acknowledged, node: 0))
       }
     }
     timeline.addWrites(attempts)
@@ -56,8 +56,9 @@ enum SampleRun {
     verdict.nanoseconds = 60 * second
     verdict.hadFaults = true
     verdict.leaderChanges = 2
-    verdict.tiers = WriteGaps.ofAllTiers(
-      in: attempts, faults: faults, from: second, to: 61 * second)
+    let phases = ([second] + faults).map { FaultPhase("fault", from: $0) }
+    let levels = LevelProbes.all(in: attempts, phases: phases, nodeCount: 5, end: 61 * second)
+    verdict.tiers = WriteGaps.all(levels, calls: attempts, faults: faults)
     var run = RegisterRun()
     run.operations = 4_000
     run.keys = 40
@@ -101,7 +102,7 @@ enum SampleRun {
         attempts.append(
           WriteAttempt(
             tier: tier, call: call, returned: isFailed ? nil : call + 2 * millisecond,
-            outcome: isFailed ? .unknown : .acknowledged))
+            outcome: isFailed ? .unknown : .acknowledged, node: 0))
       }
     }
     timeline.addWrites(attempts)

@@ -31,6 +31,9 @@ package struct WriteAttempt: Equatable, Sendable {
   /// availability.
   package var node: Int?
 
+  /// The time until the acknowledgement; `nil` if there was none.
+  package var latency: UInt64? { outcome == .acknowledged ? returned.map { $0 - call } : nil }
+
   /// An attempt without a response must have the outcome `unknown`.
   package init(tier: WriteTier, call: UInt64, returned: UInt64?, outcome: Outcome, node: Int? = nil)
   {
