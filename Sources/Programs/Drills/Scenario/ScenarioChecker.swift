@@ -17,6 +17,8 @@ struct ScenarioChecker {
   let questions: QuestionClients
   let features: FeatureLoad?
   let lies: LieChecker?
+  let probes: AvailabilityProbes
+  let roles: RoleMonitor
 
   /// The nodes that are still members at the end.
   private var members: [Int] { injector.ids.indices.filter { !injector.removed.contains($0) } }
@@ -35,8 +37,6 @@ struct ScenarioChecker {
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
     log.history = FinalReader(log.history).read(members, of: injector.target)
-    let faultTimes = injector.events.filter(\.isDisruptive).map(\.at)
-    verdict.tiers = WriteGaps.ofAllTiers(in: log.attempts, faults: faultTimes, from: start, to: end)
     verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
     verdict.check(log.history)
     for write in try missing(log.acknowledged.filter(mustSurvive)) { verdict.addLost(write) }
@@ -44,7 +44,7 @@ struct ScenarioChecker {
     verdict.expectations += features?.check(at: members) ?? []
     verdict.expectations += lies?.check(injector.events) ?? []
     try listConflicts(&verdict)
-    checkWorkload(&verdict, log, during: start...end)
+    checkWorkload(&verdict, log, levels: measure(&verdict, log, until: end))
     checkExpectations(&verdict, log)
     if injector.remote == nil { try checkStorage(&verdict) }
     return log
@@ -136,7 +136,7 @@ struct ScenarioChecker {
     let client = injector.target.client(node, .once)
     for status in ["open", "resolved"] {
       try client.forEachPage(of: "conflicts", at: "/v1/conflicts?status=\(status)") { page in
-        for entry in page {
+        for entry in page where entry["collection"]?.string != AvailabilityProbes.collection {
           let writes = entry["writes"]?.array?.count ?? 0
           let name = "\(entry["collection"]?.string ?? "?")/\(entry["key"]?.string ?? "?")"
           verdict.addConflict(
@@ -160,14 +160,43 @@ struct ScenarioChecker {
     verdict.expectations.append(try audit.run(context.signals))
   }
 
+  /// Reports what the probes found, and returns them.
+  private func measure(_ verdict: inout ControlVerdict, _ log: ScenarioLog, until end: UInt64)
+    -> [LevelProbes]
+  {
+    let phases = injector.phases.filter { $0.start < end }
+    let nodeCount = injector.ids.count
+    let levels = LevelProbes.all(
+      in: probes.finish(), phases: phases, nodeCount: nodeCount, end: end)
+    let faults = injector.events.filter(\.isDisruptive).map(\.at)
+    verdict.tiers = WriteGaps.all(levels, calls: log.attempts, faults: faults)
+    verdict.retries = (log.retryCount, log.failoverCount)
+    func quorums(excluding excluded: Set<Int>) -> [Quorums] {
+      zip(phases, phases.dropFirst().map(\.start) + [end]).map { phase, phaseEnd in
+        Quorums(
+          phase, nodeCount: nodeCount, roles: roles.roles(from: phase.start, to: phaseEnd),
+          excluded: excluded)
+      }
+    }
+    verdict.phases = PhaseReport(levels, quorums: quorums(excluding: []))
+    if scenario.expectsProgress {
+      // A node that has lost its data may have to abstain for as long as others are away.
+      let recovering = Set(injector.dataLosses.keys)
+      verdict.expectations.append(
+        ProgressCheck.evaluate(levels, quorums: quorums(excluding: recovering)))
+    }
+    return levels
+  }
+
   private func checkWorkload(
-    _ verdict: inout ControlVerdict, _ log: ScenarioLog, during run: ClosedRange<UInt64>
+    _ verdict: inout ControlVerdict, _ log: ScenarioLog, levels: [LevelProbes]
   ) {
-    let availability = Availability(
-      log.attempts, injector.partitions, nodeCount: injector.ids.count)
-    let report = WorkloadReport(availability, questions.records)
+    let report = WorkloadReport(Availability(levels, injector.partitions), questions.records)
     verdict.workload = report
-    verdict.expectations += scenario.expectations(of: log.attempts, report, during: run)
+    verdict.expectations += scenario.expectations(of: levels, calls: log.attempts, report)
+    if let commands = scenario.commandExpectation(of: levels) {
+      verdict.expectations.append(commands)
+    }
     guard report.timely > 0, doQuorumsIntersect, areClocksClose,
       context.kernel == nil || injector.dataLosses.isEmpty
     else {
@@ -204,14 +233,6 @@ struct ScenarioChecker {
   private func checkExpectations(
     _ verdict: inout ControlVerdict, _ log: ScenarioLog
   ) {
-    if let limit = scenario.orderedGap {
-      let longest = verdict.tiers.first { $0.tier == .ordered && $0.acknowledged > 0 }?.pauseMax
-      verdict.expectations.append(
-        .init(
-          "no gap of \(text(limit.nanoseconds)) without a confirmed command",
-          actual: longest.map(text) ?? "never exercised: none was acknowledged",
-          isMet: longest.map { $0 <= limit.nanoseconds } ?? false))
-    }
     if let limit = scenario.leadersMax {
       let count = monitor.leaderIntervals.count
       verdict.expectations.append(
