@@ -18,8 +18,8 @@ extension Scenario {
   package var probeTimeout: TimeSpan {
     let delays = network.distances.map(\.delay) + [network.delay.longest]
     let slowdowns = steps.compactMap { step -> TimeSpan? in
-      if case .slowNetwork(let delay, _) = step.fault { return delay }
-      if case .slowDisk(_, let latency, _) = step.fault { return latency }
+      if case .slowNetwork(let delay) = step.fault.kind { return delay }
+      if case .slowDisk(let latency) = step.fault.kind { return latency }
       return nil
     }
     let step = [delays, slowdowns, [diskLatency.longest]].reduce(0) {

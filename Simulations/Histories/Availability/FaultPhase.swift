@@ -31,19 +31,3 @@ package struct FaultPhase: Equatable, Sendable {
     self.start = start
   }
 }
-
-extension [FaultPhase] {
-  /// Begins a phase, or extends the label of one that began within the last 50 ms. `update` sets
-  /// the faults that are now in effect.
-  package mutating func record(
-    _ label: String, at instant: UInt64, isDisruptive: Bool, update: (inout FaultPhase) -> Void
-  ) {
-    if let last, instant < last.start + 50_000_000 {
-      self[count - 1].label = count == 1 && !last.isDisruptive ? label : "\(last.label), \(label)"
-    } else {
-      append(FaultPhase(label, from: instant))
-    }
-    if isDisruptive { self[count - 1].isDisruptive = true }
-    update(&self[count - 1])
-  }
-}

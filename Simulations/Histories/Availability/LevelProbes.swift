@@ -138,6 +138,7 @@ package struct LevelProbes: Sendable {
   /// Returns a node's usual latency in each phase: its median before the first fault, or its
   /// minimum within the phase if that is higher. A slower network is then no outage.
   private func usualLatencies(of attempts: [WriteAttempt]) -> [UInt64] {
+    let firstFault = phases.firstIndex(where: \.isDisruptive) ?? phases.count
     var first: [UInt64] = []
     var minimums = [UInt64?](repeating: nil, count: phases.count)
     for attempt in attempts {
@@ -145,7 +146,7 @@ package struct LevelProbes: Sendable {
       guard let latency = attempt.latency, attempt.call + latency <= end(ofPhase: index) else {
         continue
       }
-      if index == 0 { first.append(latency) }
+      if index < firstFault { first.append(latency) }
       minimums[index] = min(minimums[index] ?? latency, latency)
     }
     let baseline = first.sorted().percentile(50) ?? 0

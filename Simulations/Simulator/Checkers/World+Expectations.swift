@@ -12,7 +12,7 @@ extension World {
   /// The clients' writes stand in for probes, so an outage here is an upper bound.
   var levels: [LevelProbes] {
     LevelProbes.all(
-      in: attempts, phases: ledger.phases, nodeCount: nodes.count,
+      in: attempts, phases: ledger.phaseLog.phases, nodeCount: nodes.count,
       end: min(now.nanoseconds, scenario.duration.nanoseconds))
   }
 
@@ -22,10 +22,10 @@ extension World {
 
   /// Begins a phase after a fault or a recovery. Only whole nodes report its label.
   func recordPhase(isDisruptive: Bool) {
-    let stopped = Set(nodes.indices.filter { !nodes[$0].isAlive })
-    ledger.phases.record("", at: now.nanoseconds, isDisruptive: isDisruptive) {
-      $0.stopped = stopped
-    }
+    var phase = FaultPhase("", from: now.nanoseconds)
+    phase.isDisruptive = isDisruptive
+    phase.stopped = Set(nodes.indices.filter { !nodes[$0].isAlive })
+    ledger.phaseLog.add(phase)
   }
 
   func checkExpectations() {

@@ -49,6 +49,7 @@ extension World {
       guard !isHealing, healCount == faults.healCount else { return }
       addToTrace { "a cut of \(links.count) links ends" }
       for link in links { change { $0.mend(link.from, link.to) } }
+      recordPhase(isDisruptive: false)
       if let partition { ledger.partitions[partition].end = now.nanoseconds }
     case .clockJump(let node, let milliseconds):
       addToTrace { "the clock of node \(node + 1) is corrected" }
@@ -66,6 +67,7 @@ extension World {
   private func inject(_ fault: Fault, isForced: Bool) -> String? {
     addToTrace { "fault: \(fault.label)" }
     timelineRecorder?.record(fault, at: now)
+    recordPhase(isDisruptive: fault.isDisruptive)
     let fault =
       fault.targetsRole ? fault.resolved(leader: leader, follower: pickFollower(for: fault)) : fault
     if fault.affectsLinks { return disruptLinks(fault) ? nil : "it affects no link" }

@@ -51,7 +51,7 @@ struct RunLedger {
   /// The node of each record in the command history; `nil` if the client used a short timeout.
   var commandNodes: [Int?] = []
   var partitions: [PartitionInterval] = []
-  var phases = [FaultPhase("", from: 0)]
+  var phaseLog = PhaseLog(first: FaultPhase("", from: 0))
   /// The number of crashes whose detection was checked.
   var detections = 0
   /// The latencies of `final` writes.

@@ -3,6 +3,7 @@ internal import JSONText
 internal import LoadKit
 internal import Platform
 internal import Primitives
+internal import ProgramKit
 internal import ScenarioLanguage
 internal import SwarmOracleClient
 

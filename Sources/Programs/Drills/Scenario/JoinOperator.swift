@@ -4,6 +4,7 @@ internal import Glibc
 internal import Platform
 internal import Primitives
 internal import ProgramKit
+internal import ScenarioLanguage
 
 /// The operator who adds a scenario's joiners: `member add`, `node join`, and then a start.
 ///
@@ -31,15 +32,25 @@ final class JoinOperator {
 
   private let context: DrillContext
   private let configure: (inout NodeSettings) -> Void
+  /// The joiners whose role a later step sets. They must not become validators meanwhile.
+  private let learners: Set<Int>
   private var joiners: [Int: Joiner] = [:]
 
-  /// Adds the nodes, which follow the founders, to the cluster's file, without their directories.
+  /// Adds the joiners, which follow the founders, to the cluster's file, without their directories.
   init(
-    planning nodes: [Int], in cluster: inout LocalCluster, _ context: DrillContext,
+    planning scenario: Scenario, in cluster: inout LocalCluster, _ context: DrillContext,
     configure: @escaping (inout NodeSettings) -> Void
   ) throws {
     self.context = context
     self.configure = configure
+    let nodes = scenario.joiners
+    learners = Set(
+      nodes.filter { node in
+        scenario.steps.contains { step in
+          guard case .setRole = step.fault.kind else { return false }
+          return step.fault.groups(among: [])[0].contains(node)
+        }
+      })
     guard !nodes.isEmpty else { return }
     var file = cluster.file
     for node in nodes {
@@ -148,7 +159,7 @@ final class JoinOperator {
       String(entry.api.trimmingPrefix("http://127.0.0.1:")), "--to", "\(entry.dir).invitation",
       "--api", injector.serving.map { file.nodes[$0].api }.joined(separator: ","), "--token-file",
       file.operatorTokenFile,
-    ]
+    ] + (learners.contains(node) ? ["--role", "learner"] : [])
   }
 
   private func installCommand(_ node: Int, _ injector: FaultInjector) -> [String] {

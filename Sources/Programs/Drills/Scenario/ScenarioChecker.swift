@@ -164,6 +164,7 @@ struct ScenarioChecker {
   private func measure(_ verdict: inout ControlVerdict, _ log: ScenarioLog, until end: UInt64)
     -> [LevelProbes]
   {
+    roles.stop()
     let phases = injector.phases.filter { $0.start < end }
     let nodeCount = injector.ids.count
     let levels = LevelProbes.all(

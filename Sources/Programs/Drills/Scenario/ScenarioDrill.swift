@@ -46,7 +46,7 @@ final class ScenarioDrill {
     let joiners = scenario.joiners
     return try context.withCluster(of: scenario.nodeCount - joiners.count, changing: configure) {
       cluster in
-      let joins = try JoinOperator(planning: joiners, in: &cluster, context, configure: configure)
+      let joins = try JoinOperator(planning: scenario, in: &cluster, context, configure: configure)
       defer { joins.cancel() }
       let injector = try FaultInjector(
         cluster, joiners: joiners, isSimulated: hosts != nil, network: network, seed: seed)
@@ -115,8 +115,10 @@ final class ScenarioDrill {
       clients.log.update { _ = $0.emptied.insert(node) }
       features?.loseDisk(of: node)
     }
-    let probes = try AvailabilityProbes(injector.target, interval: scenario.probeInterval)
+    let probes = try AvailabilityProbes(scenario, injector.target)
     defer { probes.stop() }
+    let roles = RoleMonitor(injector.target)
+    defer { roles.stop() }
     injector.onChange = { probes.probeNow() }
     let schedule = FaultSchedule(
       scenario, injector, monitor, context, hosts: hosts, joins: joins, lies: lies)
@@ -136,7 +138,7 @@ final class ScenarioDrill {
     context.console.error("the clients have stopped; waiting for the nodes to converge")
     let checker = ScenarioChecker(
       scenario: scenario, injector: injector, monitor: monitor, context: context,
-      questions: questions, features: features, lies: lies, probes: probes)
+      questions: questions, features: features, lies: lies, probes: probes, roles: roles)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
     verdict.skippedStatements = ScenarioPlan.skipped(of: scenario, isSimulated: hosts != nil)
     schedule.report(to: &verdict)

@@ -1,7 +1,5 @@
-package import Histories
-
 /// The phases of a run, in which changes that follow each other closely count as one.
-package struct PhaseLog {
+package struct PhaseLog: Sendable {
   /// The time from a phase's start within which further changes belong to it.
   private static let mergeNanoseconds: UInt64 = 50_000_000
 
