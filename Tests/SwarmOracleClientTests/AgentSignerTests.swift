@@ -152,6 +152,21 @@ struct AgentSignerTests {
     #expect(try Files.names(in: journal.path) == [Self.fileName(of: test)])
   }
 
+  @Test func `signers that race for a slot all send the statement that is saved`() throws {
+    let journal = try TemporaryDirectory()
+    let slots = (0..<16).map { StatementSlot.answer(QuestionID(high: 1, low: $0)) }
+    let signers = try (0..<4).map { _ in try Self.signer(journal: journal) }
+    for slot in slots {
+      let claims = signers.indices.map { number in
+        Computation { try signers[number].send(["envelope": .string("\(number)")], for: slot) }
+      }
+      let sent = try claims.map { try $0.value() }
+      let saved = try Self.signer(journal: journal).send(Self.second, for: slot)
+      #expect(sent == Array(repeating: saved, count: signers.count))
+    }
+    #expect(try Files.names(in: journal.path).count == slots.count)
+  }
+
   @Test(arguments: cases)
   func `a released slot leaves the journal`(test: Case) throws {
     let journal = try TemporaryDirectory()

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import Glibc
 package import JSONText
 internal import Operations
 internal import Platform
@@ -104,18 +105,15 @@ package final class AgentSigner: Sendable {
       }
       return statement
     }
-    let path = "\(directory)/\(fileName(of: slot))"
+    let name = fileName(of: slot)
+    let path = "\(directory)/\(name)"
     let now = SystemClock.wallMilliseconds
-    let lock = try Directory(directory).lock()
-    defer { extendLifetime(lock) }
     try sweep(directory, at: now)
-    if Files.exists(path) {
-      return try JSONValue.parse(Files.contents(of: path) ?? [], limits: .document)
-    }
-    try Files.replace(
-      path, with: statement.merging(["expires": .number(now + days * 86_400_000)]).compact,
-      mode: 0o600)
-    return statement
+    let entry = statement.merging(["expires": .number(now + days * 86_400_000)])
+    if try createIfAbsent(path, entry.compact) { return statement }
+    // The process that created the file may have died before it synced the name.
+    try Files.syncName(path)
+    return try JSONValue.parse(Directory(directory).read(name), limits: .document)
   }
 
   /// Deletes the saved statement of a slot that the ledger has provably filled.
@@ -128,6 +126,20 @@ package final class AgentSigner: Sendable {
   /// The name includes the chain, because a restored swarm needs new signatures.
   private func fileName(of slot: StatementSlot) -> String {
     "\(key.genesis.chain.digest.short)-\(slot.name)"
+  }
+
+  /// Creates a file atomically and durably; false if it exists. A hard link decides between
+  /// processes, because a network file system may refuse a lock.
+  private func createIfAbsent(_ path: String, _ bytes: [UInt8]) throws -> Bool {
+    guard !Files.exists(path) else { return false }
+    let temporary = "\(path).new-\(Entropy.digest().short)"
+    try Files.create(temporary, bytes, mode: 0o600)
+    defer { Files.discard(temporary) }
+    do { try Files.link(temporary, to: path) } catch {
+      guard error.code == EEXIST else { throw error }
+      return false
+    }
+    return true
   }
 
   /// Deletes expired statements, at most once an hour.
