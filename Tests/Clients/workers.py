@@ -189,6 +189,8 @@ class Signed(Case):
 
     def test_two_processes_share_each_key(self):
         self.assertRaisesRegex(ValueError, "journal", self.agents[0].serve, print)
+        for foreign in self.cluster.directory, self.cluster.directory / "agent.key.pending":
+            self.assertRaisesRegex(ValueError, "the same SDK", self.agents[0].serve, print, journal=foreign)
         # Only first answers make a verdict conclusive, and before a debate they differ.
         self.asker.allow_inconclusive = True
         with self.asker.events("questions", seconds=SECONDS) as events:

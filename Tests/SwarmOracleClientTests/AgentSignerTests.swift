@@ -196,6 +196,19 @@ struct AgentSignerTests {
     #expect(try Files.names(in: journal.path) == [Self.fileName(of: test)])
   }
 
+  @Test func `the journal of another SDK is refused`() throws {
+    let journal = try TemporaryDirectory()
+    let entry = "\(Self.key().genesis.chain.digest.hexadecimal)-agent-answer-\(Self.question).0"
+    let file = "\(journal.path)/\(entry)"
+    try Files.create(file, Array("{}".utf8))
+    for path in [journal.path, file] {
+      let refusal = #expect(throws: ForeignJournal.self) {
+        try AgentSigner(Self.key()).keepJournal(in: path)
+      }
+      #expect(refusal?.path == path)
+    }
+  }
+
   @Test func `another chain has its own slots in a shared journal`() throws {
     let journal = try TemporaryDirectory()
     let slot = StatementSlot.answer(Self.question)

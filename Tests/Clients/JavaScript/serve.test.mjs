@@ -253,6 +253,15 @@ describe("a journal", () => {
     await assert.rejects(Journal.open(path, key), failed);
   });
 
+  test("refuses the journal of another SDK", async (t) => {
+    const [, path] = await open(t);
+    const entry = `${path}/${key.chain.slice(0, 8)}-${slot}`;
+    await writeFile(entry, "{}");
+    for (const foreign of [path, entry, `${path}.pending`]) {
+      await assert.rejects(Journal.open(foreign, key), { kind: "journal-failed", message: /the same SDK/ });
+    }
+  });
+
   test("deletes only its own expired files", async (t) => {
     const [journal, path] = await open(t);
     await journal.claim(slot, "01", {});

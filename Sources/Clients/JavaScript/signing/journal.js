@@ -11,6 +11,9 @@ import { builtin } from "./crypto.js";
 // Longer than any question stays open.
 const retentionMilliseconds = 400 * 86_400_000;
 const ownFiles = /^[0-9a-f]{64}-[0-9a-f]{32}-/;
+// The entries of `swarmoracle agent run`.
+const foreignFiles = /^[0-9a-f]{8}-(answer|truth|critiques|revisions|votes|step)-/;
+const sharingAdvice = "all processes of a key must use the same SDK and journal";
 
 /** @param {string} question */
 export function answerSlot(question) {
@@ -50,9 +53,15 @@ export class Journal {
     const prefix = `${directory}/${key.chain}-${key.id}-`;
     const journal = new Journal(files, directory, prefix, system.platform() !== "win32");
     await journal.#guarded(async () => {
+      // The journal of `agent run` is empty most of the time, so only its name identifies it.
+      if (directory.endsWith(".pending")) throw new Error(`the suffix is reserved for agent run; ${sharingAdvice}`);
       // It holds answers that are not revealed yet.
       await ignoring("EEXIST", files.mkdir(directory, 0o700));
-      if (!(await files.stat(directory)).isDirectory()) throw new Error("it is not a directory");
+      const isDirectory = (await files.stat(directory)).isDirectory();
+      if (!isDirectory) throw new Error(`it is a file, like the Python SDK's journal; ${sharingAdvice}`);
+      for await (const { name } of await files.opendir(directory)) {
+        if (foreignFiles.test(name)) throw new Error(`it has statements of agent run; ${sharingAdvice}`);
+      }
       await journal.#syncDirectory(paths.dirname(directory));
     });
     return journal;

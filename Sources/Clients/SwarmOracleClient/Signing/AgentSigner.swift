@@ -6,6 +6,16 @@ internal import Platform
 internal import Primitives
 internal import Records
 
+/// A journal's path that another SDK uses, whose statements this signer would not see.
+package struct ForeignJournal: Error, Hashable, CustomStringConvertible {
+  package let path: String
+
+  package var description: String {
+    "\(path) is another SDK's journal, or no journal at all; all processes of a key must use the"
+      + " same SDK and journal"
+  }
+}
+
 /// The state that all clients of one key in a process share. It keeps an agent from signing two
 /// statements for one slot, between which a node could choose.
 package final class AgentSigner: Sendable {
@@ -59,7 +69,15 @@ package final class AgentSigner: Sendable {
 
   /// Saves statements in a directory until they are final, and resends them in place of later ones
   /// for the same slot: after a restart, a model would answer differently.
+  ///
+  /// - Throws: `ForeignJournal` if the path has the format of the Python or JavaScript SDK.
   package func keepJournal(in directory: String) throws {
+    // Python's journal is a file. JavaScript's entries begin with the whole digest of the chain.
+    let isFile = Files.exists(directory) && !Files.isDirectory(directory)
+    let hasForeignEntries = Files.namesIfReadable(in: directory).contains {
+      $0.hasPrefix(key.genesis.chain.digest.hexadecimal)
+    }
+    guard !isFile, !hasForeignEntries else { throw ForeignJournal(path: directory) }
     try Files.makeDirectory(directory, mode: 0o700)
     state.withLock { $0.journal = directory }
   }

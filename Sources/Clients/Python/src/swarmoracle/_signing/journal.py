@@ -38,6 +38,12 @@ class Journal:
 
     def __init__(self, path: str | os.PathLike[str], key: Key) -> None:
         self._path = Path(path).expanduser().resolve()
+        # The other formats are directories. `agent run` creates its own when it first starts.
+        if self._path.is_dir() or self._path.suffix == ".pending":
+            raise ValueError(
+                f"{self._path} is a directory or ends in .pending, like the journals of the JavaScript SDK and"
+                " agent run; all processes of a key must use the same SDK and journal"
+            )
         # A restored swarm has another chain, and needs new signatures.
         self._signer = f"{key.chain.hex()}-{key.id}"
         # Closing a descriptor of an existing file would release the locks that other threads hold on it.
