@@ -111,6 +111,15 @@ struct RespondentRouteTests {
     #expect(reply.status == 422 && reply.text.contains("cannot be combined with the mode dpor"))
   }
 
+  @Test func `an erased agent cannot be a respondent`() {
+    let erasure = swarm.http.send(
+      .delete, "/v1/agents/\(swarm.agents[0].id)", token: TestNode.operatorToken)
+    #expect(erasure.status < 300, "\(erasure.text)")
+    let body = #"{"text":"Who may answer?"\#(swarm.respondents(0, 1))}"#
+    let reply = swarm.http.post("/v1/questions", token: swarm.asker.token, body)
+    #expect(reply.errors == ["respondents invalid"])
+  }
+
   @Test func `respondents wait for their protocol version`() {
     let old = Workplace(protocolVersion: 8)
     let body = #"{"text":"Who may answer?"\#(old.respondents(0))}"#

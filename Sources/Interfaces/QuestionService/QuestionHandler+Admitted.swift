@@ -28,7 +28,8 @@ extension QuestionHandler {
             + " retry")
       }
       let isRevoked = backend.finalSummary.signers[id]?.isRevoked ?? false
-      guard respondent.capabilities.contains(.answer), !isRevoked else {
+      let isErased = backend.lookUp { $0.isErased(id) }
+      guard respondent.capabilities.contains(.answer), !isRevoked, !isErased else {
         throw APIProblem(
           field: "respondents", rule: "invalid", "has \(id), which is not allowed to answer")
       }
