@@ -91,6 +91,7 @@ PHASES = [
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("encryption", f"{SUITE} encryption"),
         Stage("refusals", f"{SUITE} refusals"),
+        Stage("respondents", f"{SUITE} respondents"),
         Stage("write-path", f"{SUITE} write_path"),
         Stage("disks", f"{SUITE} disks"),
         Stage("containers", 'Tests/Hosts/containers.sh "$PROGRAM"'),
