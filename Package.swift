@@ -673,7 +673,10 @@ let testTargets: [Target] = [
     ]),
   tests(
     "DrillsTests",
-    ["Drills", "Histories", "ScenarioKit", "ScenarioLanguage", "ProgramTestKit", "JSONText"]),
+    [
+      "Drills", "Histories", "ScenarioKit", "ScenarioLanguage", "ProgramTestKit", "JSONText",
+      "Primitives",
+    ]),
   tests("DemoTests", ["Demo", "ProgramKit", "JSONText", "Configuration", "Platform"]),
   tests(
     "ModelAgentsTests",

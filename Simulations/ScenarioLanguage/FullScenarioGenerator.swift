@@ -1,99 +1,177 @@
 internal import Primitives
+internal import Records
 
-/// Scenario files for the whole-node simulator. Each seed turns on only a few features and kinds of
-/// faults, since a run with all of them would reach the deep states of none.
+/// A generator of scenario files for the whole-node simulator.
+///
+/// Each seed turns on only a few features and kinds of faults, since a run with all of them would
+/// reach the deep states of none. A run's cost grows with its nodes, its duration and its writes,
+/// so most runs are short, and long or large ones get a light load.
 package struct FullScenarioGenerator {
+  /// A change to the cluster that overlaps the faults.
+  private enum Change {
+    case upgrade, join, removal
+  }
+
+  /// A feature, of which a run has at most one variant.
+  private struct Feature {
+    let variants: [String]
+    /// The lowest protocol version under which its clients work.
+    var version = ProtocolVersion.initial
+    var nodesMin = 1
+    /// Whether it creates swarms, whose hosts cannot be removed from the cluster.
+    var createsSwarms = false
+  }
+
   private static let features = [
-    ["encrypted"], ["backups"], ["panels", "everything"],
-    ["swarms 2", "swarms 2", "queue", "moving 3"],
-    ["retention 2s", "retention 2s all"], ["history 2s absence 3s"], ["memories rate 20/s"],
-    ["questions every 700ms deadline 2s disputed", "questions every 1s deadline 2s hidden"],
-    ["clock skew 100ms drift 100"],
-    ["network delay 1ms..15ms loss 1% duplicate 1%", "network delay 5ms"],
+    Feature(variants: ["encrypted"]),
+    Feature(variants: ["clock skew 100ms drift 100"]),
+    Feature(variants: ["network delay 1ms..15ms loss 1% duplicate 1%", "network delay 5ms"]),
+    Feature(variants: ["followers 2"]),
+    Feature(variants: ["history 2s absence 3s"], version: 2),
+    Feature(
+      variants: [
+        "questions every 700ms deadline 2s disputed", "questions every 1s deadline 2s hidden",
+      ], version: 4),
+    Feature(variants: ["backups"], version: 8),
+    Feature(variants: ["memories rate 10/s"], version: 8),
+    Feature(variants: ["swarms 2", "swarms 2", "queue"], version: 8, createsSwarms: true),
+    Feature(variants: ["retention 2s", "retention 2s all"], version: 8, createsSwarms: true),
+    Feature(variants: ["moving 3", "signed"], version: 8, nodesMin: 4, createsSwarms: true),
+    Feature(variants: ["panels", "everything"], version: ProtocolVersion.latest),
   ]
 
-  /// Placeholders: S start, E end, D duration, R a moment of the recovery that begins at E, and L
-  /// later; A and B two nodes, and V the one node that may lose data; J each journal; X one of
-  /// `recoveryFaults`.
-  private static let localFaults = [
-    "S power loss all for D", "S power loss A for D", "S kill A for D",
-    "S power loss all for D; R X", "S kill A for D; R X",
-    "S fail sync A for D", "S fail sync A for D; L power loss all for 200ms", "S full disk A for D",
-    "S full disk all for D",
-    "S hung disk A for D", "S slow disk A 200ms for D; E power loss A for 500ms", "S pause A for D",
-    "S power loss all for D; S flip A newest J; S start A",
-    "S power loss all for D; S flip all newest J; S start A",
-  ]
-  private static let clusterFaults = [
-    "S isolate A; E heal", "S partition A | B; E heal", "S cut A -> B; E heal",
-    "S slow network 200ms for D",
-    "S clock A jump 1m; E clock A jump back 1m", "S wipe V for D",
-    "S rejoin V for D; R power loss V for 200ms", "S damage V; S kill V for D",
-    "S flip V; S flip V", "S power loss V for D; S flip V; S flip V; R power loss V for 200ms",
-    "S kill B; E power loss all for 3s; E flip A newest J; E start A; E start B",
-  ]
-  private static let membershipFaults = [
-    "S role V learner; L role V voter", "S validators remove V; L validators add V", "S transfer",
-  ]
-  private static let recoveryFaults = [
-    "power loss A for 200ms", "kill A for 10ms", "fail sync A for 500ms", "full disk A for 1s",
-    "hung disk A for 1s",
-  ]
+  private static let nodeCounts = [1, 1, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 6, 7]
+  /// The limits on the length of a run's faults. The longer ones outlast the replacement of a
+  /// connection (4 s), `finality-stalled` (5 s) and the idle timeout (20 s).
+  private static let faultLimitsMilliseconds =
+    [UInt64](repeating: FaultSchedule.shortMilliseconds.upperBound, count: 18)
+    + [8_000, 8_000, 8_000, 8_000, 25_000, 60_000]
+  /// The time without faults at the end of a run, in which every level must make progress.
+  private static let quietSeconds: UInt64 = 5
+  /// The product of nodes and seconds above which a run gets a light load.
+  private static let fullLoadNodeSecondsMax: UInt64 = 60
 
   private var random: Xoshiro256
+  private let nodeCount: Int
+  private let change: Change?
+  /// The protocol version at the start.
+  private let version: UInt16
+
+  private init(seed: UInt64) {
+    random = Xoshiro256(seed: seed, purpose: "full scenario")
+    nodeCount = random.pick(Self.nodeCounts)
+    var changes: [Change?] = [nil, nil, nil, nil, nil, .upgrade]
+    if nodeCount > 1 { changes.append(.join) }
+    // Four validators must remain.
+    if nodeCount > 4 { changes += [.removal, .removal] }
+    change = random.pick(changes)
+    version =
+      change == .upgrade ? random.pick([2, 6, ProtocolVersion.latest - 1]) : ProtocolVersion.latest
+  }
 
   /// Returns the statements for a seed.
   package static func statements(seed: UInt64) -> [String] {
-    var generator = Self(random: Xoshiro256(seed: seed, purpose: "full scenario"))
+    var generator = Self(seed: seed)
     return generator.generate()
   }
 
+  /// The nodes that are members throughout. It is the last node that joins or is removed.
+  private var permanentNodes: [Int] {
+    Array(1...(change == .join || change == .removal ? nodeCount - 1 : nodeCount))
+  }
+
   private mutating func generate() -> [String] {
-    let nodeCount = pick([1, 3, 3, 4, 4, 5])
-    var lines = [
-      "nodes \(nodeCount)", "duration 12s", "expect converged within 1m",
-      "disk latency " + pick(["100us..300us", "1ms..5ms", "100us..20ms"]),
-      "clients 2 rate \(pick([5, 10, 30]))/s quorum 50% final 20%",
-    ]
-    var kinds =
-      Self.localFaults + (nodeCount > 1 ? Self.clusterFaults : [])
-      + (nodeCount > 4 ? Self.membershipFaults + Self.membershipFaults : [])
-    if nodeCount == 1, pick([true, false, false]) {
-      // A single node loses its keys and settings with its Raft log.
-      lines += ["swarms 2"] + fill("S damage 1; S kill 1 for D", nodeCount: 1, victim: 1)
-    } else {
-      lines.append("commands 3 rate \(pick([5, 20]))/s keys \(pick([3, 30]))")
-      for choices in Self.features where pick([true, false, false]) { lines.append(pick(choices)) }
+    let regions = pickRegions()
+    var schedule = FaultSchedule(
+      nodes: permanentNodes, regions: regions.map(\.name), mayTargetLeader: change != .removal,
+      limitMilliseconds: random.pick(Self.faultLimitsMilliseconds), seed: random.next())
+    // A single node loses its keys and settings with its Raft log, so such a run has neither.
+    let losesOnlyRaftLog = nodeCount == 1 && change == nil && random.chance(Ratio(1, in: 3))
+    if losesOnlyRaftLog { schedule.add(.damagedRaftLog) }
+    switch change {
+    case .upgrade: schedule.addRollingUpgrade()
+    case .join: schedule.addJoin(of: nodeCount)
+    case .removal: schedule.addRemoval(of: nodeCount)
+    case nil: break
     }
-    if nodeCount < 4 { lines.removeAll { $0.hasPrefix("moving") } }
-    if lines.contains("retention 2s all") { lines.removeAll { $0.hasPrefix("memories") } }
-    kinds = (0..<pick([1, 2, 4])).map { _ in pick(kinds) }
-    let victim = 1 + random.next(below: nodeCount)
-    for _ in 0..<pick([2, 3, 5]) {
-      lines += fill(pick(kinds), nodeCount: nodeCount, victim: victim)
+    schedule.addRandomFaults()
+
+    let seconds = (schedule.endMilliseconds + 999) / 1_000 + Self.quietSeconds
+    let isLight = UInt64(nodeCount) * seconds > Self.fullLoadNodeSecondsMax
+    var lines = ["nodes \(nodeCount)", "duration \(seconds)s"] + versionStatements
+    lines += regions.map { "region \($0.name) \($0.nodes.listed)" }
+    lines += distances(between: regions.map(\.name))
+    lines.append("disk latency " + random.pick(["100us..300us", "1ms..5ms", "100us..20ms"]))
+    lines.append("probes every \(isLight ? 2 : 1)s")
+    let rate = random.pick(isLight ? [2, 5] : [5, 10, 20])
+    lines.append("clients 2 rate \(rate)/s quorum 50% final 20%")
+    if losesOnlyRaftLog {
+      lines.append("swarms 2")
+    } else {
+      lines.append(commands(isLight: isLight))
+      lines += pickFeatures(isLight: isLight)
+    }
+    return lines + ["expect converged within 1m", "expect progress", "expect healthy"]
+      + schedule.statements
+  }
+
+  private var versionStatements: [String] {
+    change == .upgrade
+      ? ["rules \(version)", "outdated \(permanentNodes.listed)"] : ["protocol current"]
+  }
+
+  private mutating func pickRegions() -> [(name: String, nodes: [Int])] {
+    guard permanentNodes.count > 2, random.chance(Ratio(1, in: 4)) else { return [] }
+    let names = random.pick([["eu", "us"], ["eu", "us", "asia"]])
+    return names.enumerated().map { index, name in
+      (name, permanentNodes.filter { ($0 - 1) % names.count == index })
+    }
+  }
+
+  private mutating func distances(between regions: [String]) -> [String] {
+    var lines: [String] = []
+    for (index, one) in regions.enumerated() {
+      for other in regions.dropFirst(index + 1) {
+        lines.append("distance \(one) \(other) \(random.pick([10, 40, 80]))ms")
+      }
     }
     return lines
   }
 
-  private mutating func fill(_ template: String, nodeCount: Int, victim: Int) -> [String] {
-    let start = random.next(in: 2_000...8_000)
-    let length = random.next(in: 100...3_000)
-    let end = start + length
-    let first = random.next(below: nodeCount)
-    let values: [Character: String] = [
-      "S": "\(start)ms", "E": "\(end)ms", "D": "\(length)ms", "L": "\(end + 1_000)ms",
-      "R": "\(end + random.next(in: 1...pick([20, 200, 1_000])))ms", "A": "\(first + 1)",
-      "B": "\((first + 1) % nodeCount + 1)", "V": "\(victim)",
+  private mutating func commands(isLight: Bool) -> String {
+    let rate = random.pick(isLight ? [2, 4] : [5, 10])
+    let others = random.pick(["", "", "", " lockers 2", " watchers 1", " lockers 2 watchers 1"])
+    return "commands 3 rate \(rate)/s keys \(random.pick([3, 30]))\(others)"
+  }
 
-    ]
-    return template.replacing("X", with: pick(Self.recoveryFaults)).split(separator: "; ").map {
-      "at " + $0.map { values[$0] ?? String($0) }.joined()
-    }.flatMap { line in
-      line.hasSuffix("J") ? HardwareFault.journals.map { line.dropLast() + $0 } : [line]
+  private mutating func pickFeatures(isLight: Bool) -> [String] {
+    var lines: [String] = []
+    for feature in Self.features where supports(feature) {
+      guard random.chance(Ratio(1, in: isLight ? 6 : 3)) else { continue }
+      lines.append(random.pick(feature.variants))
     }
+    // That retention has memories of its own.
+    if lines.contains("retention 2s all") { lines.removeAll { $0.hasPrefix("memories") } }
+    // The hosts move through all nodes from the start.
+    if change == .join { lines.removeAll { $0.hasPrefix("moving") } }
+    return lines
   }
 
-  private mutating func pick<Element>(_ elements: [Element]) -> Element {
-    elements[random.next(below: elements.count)]
+  private func supports(_ feature: Feature) -> Bool {
+    let preventsRemoval = feature.createsSwarms && change == .removal
+    return feature.version <= version && feature.nodesMin <= permanentNodes.count
+      && !preventsRemoval
   }
+}
+
+extension Xoshiro256 {
+  /// Returns one of some elements. Repeating an element makes it more likely.
+  mutating func pick<Element>(_ elements: [Element]) -> Element {
+    elements[next(below: elements.count)]
+  }
+}
+
+extension Collection<Int> {
+  /// The nodes as a scenario lists them, such as `1,3`.
+  var listed: String { sorted().map(String.init).joined(separator: ",") }
 }

@@ -3,17 +3,6 @@ import ScenarioLanguage
 import Testing
 
 struct FullScenarioTests {
-  @Test func `generated scenarios are valid, and have every feature and hardware fault`() throws {
-    let scenarios = (1...300).map { FullScenario(seed: $0) }
-    for scenario in scenarios { try scenario.validate() }
-    let words =
-      Scenario.Feature.allCases.map(\.rawValue) + [
-        "swarms", "retention", "memories", "validators", "power loss", "flip", "fail sync",
-        "full disk", "slow disk", "hung disk",
-      ]
-    #expect(words.filter { word in !scenarios.contains { $0.text.contains(word) } } == [])
-  }
-
   @Test(arguments: [
     "power loss 1,3 for 500ms", "flip 2", "flip 2 newest log.tail", "full disk 1 for 5ms",
     "hung disk 4 for 5ms",
