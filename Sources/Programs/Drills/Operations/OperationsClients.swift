@@ -18,8 +18,10 @@ struct OperationsClients: Sendable {
   /// The number of concurrent load clients, and their pause after each kind of write. The load
   /// should overlap every step without saturating the host.
   private static let load = (clients: 2, pauseMilliseconds: 200)
-  /// Errors of a node that is stopped, partitioned or still catching up.
-  private static let explainedStatuses: Set = [401, 404, 503, 504]
+  /// Errors of a node that is stopping, starting or partitioned.
+  private static let unavailableStatuses: Set = [503, 504]
+  /// Errors of a node that does not know an agent or an object.
+  private static let unknownStatuses: Set = [401, 404]
 
   let fixture: WriteFixture
   /// The kinds that the load writes.
@@ -59,9 +61,11 @@ struct OperationsClients: Sendable {
       if !members.isEmpty {
         let member = members[Entropy.number(in: members.indices)]
         let level = kind.levels[Entropy.number(in: kind.levels.indices)]
+        let session = session(kind, level, member, retryPolicy, isCancelled)
+        let hadFixture = hasFixture(session)
         do {
-          try kind.write(session(kind, level, member, retryPolicy, isCancelled))
-        } catch  where isExplained(error) {
+          try kind.write(session)
+        } catch  where isExplained(error, in: session, hadFixture: hadFixture) {
           // Nothing more was acknowledged, so nothing more is expected.
         } catch {
           let failure = Self.failure(kind, level, member, error)
@@ -73,12 +77,24 @@ struct OperationsClients: Sendable {
     }
   }
 
-  private func isExplained(_ error: any Error) -> Bool {
+  /// Whether a session's node has the fixture, which was written through another node. One that has
+  /// just joined, lost its disk or been restored may not.
+  private func hasFixture(_ session: WriteSession) -> Bool {
+    // Whatever prevents this read also explains a failure of the writes that follow.
+    (try? session.client(session.member.operatorToken).get("/v1/panels/drill")) != nil
+  }
+
+  private func isExplained(_ error: any Error, in session: WriteSession, hadFixture: Bool) -> Bool {
     guard let refusal = error as? APIRefusal else {
       return error is Interruption || error is HTTPClientError
     }
+    if Self.unknownStatuses.contains(refusal.status) {
+      // Apart from the fixture, a session uses only what its own node has acknowledged to it.
+      let hasLostData = writes.read { $0.losses } != session.losses
+      return !hadFixture || hasLostData
+    }
     let isInjectedSyncFailure = maySyncsFail && refusal.kind == "storage-failed"
-    return Self.explainedStatuses.contains(refusal.status)
+    return Self.unavailableStatuses.contains(refusal.status)
       || refusal.detail.contains(ScenarioLog.diskFullText)
       || isInjectedSyncFailure
   }
