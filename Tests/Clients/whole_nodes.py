@@ -3,6 +3,7 @@
     python whole_nodes.py EXECUTABLE [TEST...]
 """
 
+import hashlib
 import json
 import subprocess
 import sys
@@ -12,7 +13,21 @@ from pathlib import Path
 
 from local_cluster import PROGRAM
 
-CORPUS = Path(__file__).resolve().parents[2] / "Simulations/Corpus/Full"
+ROOT = Path(__file__).resolve().parents[2]
+CORPUS = ROOT / "Simulations/Corpus/Full"
+# Quick runs the generated seeds up to the first number, and Campaigns those up to the second.
+LAST_QUICK_SEED = 16
+LAST_FIXED_SEED = 150
+NEW_SEED_COUNT = 100
+
+
+def revision():
+    """Returns the commit's hash, or the executable's where there is no repository or no git."""
+    try:
+        return subprocess.run(["git", "rev-parse", "HEAD"], cwd=ROOT, capture_output=True, text=True,
+                              check=True).stdout.strip()
+    except (OSError, subprocess.CalledProcessError):
+        return hashlib.sha256(Path(PROGRAM).read_bytes()).hexdigest()
 
 
 class Case(unittest.TestCase):
@@ -48,8 +63,8 @@ class Quick(Case):
     def test_runs_are_equal_beside_a_busy_loop(self):
         self.check_determinism(4)
 
-    def test_random_seeds(self):
-        self.passing("generated", "--seeds", "5..55")
+    def test_fixed_seeds(self):
+        self.passing("generated", "--seeds", f"5..{LAST_QUICK_SEED}")
 
     def test_the_corpus(self):
         files = sorted(CORPUS.glob("*.txt"))
@@ -72,8 +87,15 @@ class Campaigns(Case):
     def test_twenty_runs_are_equal_beside_a_busy_loop(self):
         self.check_determinism(20)
 
-    def test_random_seeds(self):
-        self.passing("generated", "--seeds", "56..400")
+    def test_fixed_seeds(self):
+        self.passing("generated", "--seeds", f"{LAST_QUICK_SEED + 1}..{LAST_FIXED_SEED}")
+
+    def test_new_seeds(self):
+        """Each commit tries seeds of its own, and the same ones on every run."""
+        first = LAST_FIXED_SEED + 1 + int(revision()[:8], 16) * NEW_SEED_COUNT
+        seeds = f"{first}..{first + NEW_SEED_COUNT - 1}"
+        print(f"swarmoracle simulate generated --full --seeds {seeds}", file=sys.stderr, flush=True)
+        self.passing("generated", "--seeds", seeds)
 
     def test_operations(self):
         self.passing("operations", "--seeds", "1..2", "--nodes", "4", "--episodes", "5")
