@@ -44,7 +44,7 @@ package struct FullScenarioGenerator {
   /// The limits on the length of a run's faults. The longer ones outlast the replacement of a
   /// connection (4 s), `finality-stalled` (5 s) and the idle timeout (20 s).
   private static let faultLimitsMilliseconds =
-    [UInt64](repeating: FaultSchedule.shortMilliseconds.upperBound, count: 18)
+    [UInt64](repeating: GeneratedFaults.shortMilliseconds.upperBound, count: 18)
     + [8_000, 8_000, 8_000, 8_000, 25_000, 60_000]
   /// The time without faults at the end of a run, in which every level must make progress.
   private static let quietSeconds: UInt64 = 5
@@ -82,7 +82,7 @@ package struct FullScenarioGenerator {
 
   private mutating func generate() -> [String] {
     let regions = pickRegions()
-    var schedule = FaultSchedule(
+    var schedule = GeneratedFaults(
       nodes: permanentNodes, regions: regions.map(\.name), mayTargetLeader: change != .removal,
       limitMilliseconds: random.pick(Self.faultLimitsMilliseconds), seed: random.next())
     // A single node loses its keys and settings with its Raft log, so such a run has neither.

@@ -4,7 +4,7 @@ internal import Primitives
 /// text, and times are in milliseconds.
 ///
 /// Faults overlap at random, so each that another could prevent is marked `if safe`.
-struct FaultSchedule {
+struct GeneratedFaults {
   /// A kind of fault, which may take several statements.
   enum Kind {
     case host(HostFault)
