@@ -1,5 +1,5 @@
 internal import Crypto
-internal import HTTPClient
+package import HTTPClient
 package import JSONText
 internal import Platform
 internal import Primitives
@@ -38,6 +38,8 @@ package final class APIClient {
   /// By default the client stays on its side of a partition, as drills and benchmarks need.
   package var preference = NodePreference(prefersQuorum: false, pinsCluster: false)
   package var onFailover: ((Failover) -> Void)?
+  /// Called after each attempt of a request, with the endpoint's index and its response, if any.
+  package var onAttempt: ((_ node: Int, HTTPClientResponse?) -> Void)?
   /// Whether it sends `statementVersion`. A signing client does so by default.
   package lazy var listsAllQuestions = signer != nil
   /// The offer in the last response; `nil` if it had none.
@@ -404,7 +406,7 @@ package final class APIClient {
       roundErrors.append(error)
       if !isDeclined { roundCause = roundCause ?? error }
       if action == .leave && roundErrors.count < endpoints.count { continue }
-      guard backoff.wait() else { throw roundCause ?? roundErrors[0] }
+      guard backoff.wait(unless: isCancelled) else { throw roundCause ?? roundErrors[0] }
       roundErrors = []
       roundCause = nil
     }
@@ -436,11 +438,13 @@ package final class APIClient {
         method: method, url: APIClient.url(of: path, at: endpoints[preferredIndex]),
         headers: headers + commonHeaders(for: path) + requirement, body: body,
         timeoutMilliseconds: timeoutMilliseconds)
+      onAttempt?(preferredIndex, response)
       if response.status == 502 || response.status == 504 { hasUnknownAttempt = true }
       lastOffer = NodeOffer(of: response)
       _ = lastOffer.map { preference.admit($0, of: preferredIndex) }
       return .success(response)
     } catch {
+      onAttempt?(preferredIndex, nil)
       guard error.reason != .cancelled else { throw Interruption() }
       if error.reason != .cannotConnect { hasUnknownAttempt = true }
       // An attempt that is shorter than the node's wait for the position would never learn why.
@@ -478,19 +482,4 @@ package final class APIClient {
     savedAt = now
     store.write(position)
   }
-}
-
-/// Storage for the last position, which outlives a client.
-package protocol PositionStoring: Sendable {
-  /// Returns the stored position, if any.
-  func read() -> String?
-  /// Stores a position.
-  func write(_ position: String)
-}
-
-/// The error thrown when the caller has cancelled a request.
-package struct Interruption: Error, CustomStringConvertible {
-  package let description = "interrupted"
-
-  package init() {}
 }

@@ -2,6 +2,9 @@ internal import Platform
 
 /// Exponential backoff for polling, with a deadline.
 package struct Backoff: Sendable {
+  /// The longest time for which a wait does not notice its cancellation.
+  private static let sliceMilliseconds = 250
+
   private let deadlineMilliseconds: Int
   private let delayMillisecondsMax: Int
   private var delayMilliseconds: Int
@@ -16,11 +19,14 @@ package struct Backoff: Sendable {
   /// Milliseconds until the deadline; negative after it.
   var remaining: Int { deadlineMilliseconds - SystemClock.milliseconds }
 
-  /// Sleeps for the next delay; returns `false` if the deadline has passed.
-  package mutating func wait() -> Bool {
+  /// Sleeps for the next delay, or until `isCancelled`; returns `false` if the deadline has passed.
+  package mutating func wait(unless isCancelled: () -> Bool = { false }) -> Bool {
     let remaining = remaining
     guard remaining > 0 else { return false }
-    SystemClock.pause(milliseconds: min(remaining, delayMilliseconds))
+    let delay = min(remaining, delayMilliseconds)
+    for elapsed in stride(from: 0, to: delay, by: Self.sliceMilliseconds) where !isCancelled() {
+      SystemClock.pause(milliseconds: min(delay - elapsed, Self.sliceMilliseconds))
+    }
     delayMilliseconds = min(delayMilliseconds * 3 / 2 + 1, delayMillisecondsMax)
     return true
   }

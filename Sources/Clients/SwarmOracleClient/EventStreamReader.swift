@@ -93,7 +93,8 @@ final class EventStreamReader {
       if isWrongNode { course = Self.course(of: client) }
       client.failOver(in: &course, because: streamError)
       failures += 1
-      if failures % client.endpoints.count == 0, !backoff.wait() { throw streamError }
+      let hasTriedAll = failures.isMultiple(of: client.endpoints.count)
+      if hasTriedAll, !backoff.wait(unless: isCancelled) { throw streamError }
     }
   }
 

@@ -1,4 +1,3 @@
-internal import Dispatch
 internal import Platform
 
 /// Renews a lease on a dedicated thread, three times per TTL.
@@ -8,7 +7,7 @@ final class LeaseKeeper: Sendable {
   /// The local expiry time. It is counted from when the last confirmed renewal was sent, so it is
   /// never later than the nodes' expiry.
   private let expiry: Lock<Int>
-  private let stopSignal = DispatchSemaphore(value: 0)
+  private let isStopped = Monitor(false)
 
   init(lease: Int, ttlMilliseconds: Int, requestedAt: Int) {
     self.lease = lease
@@ -45,13 +44,18 @@ final class LeaseKeeper: Sendable {
         authorityFile: authorityFile)
       client.preference = preference
       var delay = ttlMilliseconds / 3
-      while stopSignal.wait(timeout: .now() + .milliseconds(delay)) == .timedOut, !isLost {
+      while pause(milliseconds: delay), !isLost {
         delay = renew(with: client) ? ttlMilliseconds / 3 : min(250, ttlMilliseconds / 20)
       }
     }
   }
 
-  func stop() { stopSignal.signal() }
+  func stop() { isStopped.update { $0 = true } }
+
+  /// Waits for the next renewal; returns `false` if the keeper is stopped first.
+  private func pause(milliseconds: Int) -> Bool {
+    isStopped.wait(nanoseconds: UInt64(milliseconds) * 1_000_000) { $0 ? true : nil } == nil
+  }
 
   private func renew(with client: APIClient) -> Bool {
     let sentAt = SystemClock.milliseconds

@@ -29,7 +29,8 @@ extension SwarmClient {
             ]).compact
         }
       }
-      return try body(SwarmEvent(type: frame.type, json: data, cursor: cursor))
+      return try body(
+        SwarmEvent(type: frame.type, json: data, cursor: cursor, endsBatch: frame.cursor != nil))
     }
   }
 

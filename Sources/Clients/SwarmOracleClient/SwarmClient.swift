@@ -18,11 +18,6 @@ internal import JSONText
 /// A `Date` is sent and read as an RFC 3339 timestamp. Calls block. One instance serves one thread
 /// at a time; after a fork the child opens connections of its own.
 public final class SwarmClient {
-  private struct NullPositionStore: PositionStoring {
-    func read() -> String? { nil }
-    func write(_ position: String) {}
-  }
-
   let client: APIClient
   let timeoutMilliseconds: Int
   /// The shortest TTL of the leases that the client has seen.

@@ -68,13 +68,16 @@ public struct SwarmEvent: Sendable {
   public let payload: Payload
   /// The cursor from which to resume once this event is handled.
   public let cursor: String?
+  /// Whether ``cursor`` is past this event. Only the last event of a batch advances it.
+  package let endsBatch: Bool
   private let json: [UInt8]
 
-  init(type: String, json: [UInt8], cursor: String?) throws {
+  init(type: String, json: [UInt8], cursor: String?, endsBatch: Bool) throws {
     let envelope: Envelope = try Coding.decode(json)
     self.type = type
     self.json = json
     self.cursor = cursor
+    self.endsBatch = endsBatch
     id = envelope.id
     tier = envelope.tier
     at = envelope.at
