@@ -1,45 +1,46 @@
 package import Histories
 internal import JSONText
-internal import LoadKit
 internal import Platform
 internal import Primitives
+internal import ProgramKit
 internal import ScenarioLanguage
 
-/// A control plane client that runs operations sequentially through random nodes, and records each
-/// in the history.
+/// A control plane client that runs operations sequentially through one node after another, and
+/// records each in the history. An operation lasts from its first attempt to the end of its last.
 final class CommandClient {
+  /// The prefix of all keys.
+  static let prefix = "key-"
   /// The operation timeouts. The rare short one deliberately produces unknown outcomes.
   static let timeoutMilliseconds = (normal: 3_000, short: 40)
 
   private let number: Int
-  private let token: String
   private let log: Monitor<ScenarioLog>
+  private let threads: ThreadGroup
+  private let agent: ScenarioAgent
   private let keys: [String]
   /// The mean time between two operations of this client.
   private let intervalNanoseconds: UInt64
   private var versions: [UInt64]
   private var random: Xoshiro256
-  private var selector: NodeSelector
   private var writes = 0
 
-  init(_ number: Int, of clients: ScenarioClients) {
+  init(_ number: Int, of clients: ScenarioClients, _ threads: ThreadGroup) {
     let commands = clients.scenario.commands
     self.number = number
-    token = clients.target.adminToken
+    self.threads = threads
     log = clients.log
-    keys = (0..<commands.keys).map { "key-\($0)" }
-    intervalNanoseconds = 1_000_000_000 * UInt64(commands.count) / commands.perSecond
+    agent = clients.agent(number, token: clients.target.adminToken, threads)
+    keys = (0..<commands.keys).map { "\(Self.prefix)\($0)" }
+    intervalNanoseconds = clients.commandIntervalNanoseconds
     versions = Array(repeating: 0, count: commands.keys)
     random = Xoshiro256(seed: clients.seed, purpose: "command client \(number)")
-    selector = NodeSelector(clients)
   }
 
   /// Runs until the threads are cancelled.
-  func run(_ threads: ThreadGroup) {
-    while true {
-      SystemClock.pause(
-        milliseconds: Int(random.next(in: 0...(2 * intervalNanoseconds)) / 1_000_000))
-      guard !threads.isCancelled else { return }
+  func run() {
+    let pauses = 0...(2 * intervalNanoseconds)
+    while threads.wait(until: SystemClock.nanoseconds + random.next(in: pauses)) {
+      agent.rotate()
       operate()
     }
   }
@@ -48,33 +49,19 @@ final class CommandClient {
     let keyIndex = random.next(below: keys.count)
     let operation = nextOperation(on: keyIndex)
     let usesShortTimeout = random.chance(Ratio(1, in: 20))
-    let timeout =
-      usesShortTimeout
-      ? CommandClient.timeoutMilliseconds.short : CommandClient.timeoutMilliseconds.normal
-    let call = SystemClock.nanoseconds
+    let start = SystemClock.nanoseconds
     let handle = log.update {
-      $0.history.begin(client: UInt64(number), key: keys[keyIndex], operation: operation, at: call)
+      $0.history.begin(client: UInt64(number), key: keys[keyIndex], operation: operation, at: start)
     }
     guard let handle else { return }
-    let outcome = selector.send(
-      request(operation, keys[keyIndex], timeout: timeout), nodeTimeoutMilliseconds: timeout,
-      &random
-    ) { status in status == 503 || (status == 504 && !usesShortTimeout) }
-    let result: HistoryResult =
-      switch outcome {
-      case .response(let response): self.result(of: response, operation)
-      case .refused: .refused
-      case .unknown: .unknown
-      }
-    trackVersion(result, keyIndex)
-    let now = SystemClock.nanoseconds
+    let call = send(operation, keys[keyIndex], usesShortTimeout: usesShortTimeout)
+    let result = KeyResponse.result(of: call, to: operation)
+    trackVersion(result ?? .unknown, keyIndex)
+    let node = usesShortTimeout || call.isInterrupted ? nil : call.node
     log.update {
-      $0.history.complete(handle, result, at: now)
-      if let attempt = WriteAttempt(
-        $0.history[handle], node: usesShortTimeout ? nil : selector.lastNode)
-      {
-        $0.attempts.append(attempt)
-      }
+      if result == nil { $0.unexpected.append("\(operation.name) returned \(call.summary)") }
+      $0.history.complete(handle, result ?? .unknown, at: call.end)
+      if let attempt = WriteAttempt($0.history[handle], node: node) { $0.attempts.append(attempt) }
     }
   }
 
@@ -91,45 +78,31 @@ final class CommandClient {
     }
   }
 
-  private func request(
-    _ operation: HistoryOperation, _ key: String, timeout: Int
-  ) -> PlainRequest {
-    let target = "/v1/kv/\(key)?timeout=\(timeout)"
+  private func send(
+    _ operation: HistoryOperation, _ key: String, usesShortTimeout: Bool
+  ) -> AgentCall {
+    let timeout =
+      usesShortTimeout ? Self.timeoutMilliseconds.short : Self.timeoutMilliseconds.normal
+    // A retry would resolve the unknown outcome that a short timeout is for.
+    let policy =
+      usesShortTimeout
+      ? .probe(milliseconds: timeout + 500) : ScenarioAgent.policy(nodeTimeoutMilliseconds: timeout)
+    let path = "/v1/kv/\(key)?timeout=\(timeout)"
     switch operation {
     case .put(let value):
-      return PlainRequest(
-        "PUT", target, token: token, body: CommandClient.body(value, expected: nil))
+      return agent.send("PUT", path, Self.body(value, expected: nil), policy: policy)
     case .compareAndSet(let expected, let value):
-      return PlainRequest(
-        "PUT", target, token: token, body: CommandClient.body(value, expected: expected))
+      return agent.send("PUT", path, Self.body(value, expected: expected), policy: policy)
     case .delete(let expected):
       let condition = expected.map { "&ifVersion=\($0)" } ?? ""
-      return PlainRequest("DELETE", target + condition, token: token)
-    case .get, .lock, .unlock, .watch: return PlainRequest("GET", target, token: token)
+      return agent.send("DELETE", path + condition, policy: policy)
+    case .get, .lock, .unlock, .watch: return agent.send("GET", path, policy: policy)
     }
   }
 
-  private static func body(_ value: String, expected: UInt64?) -> [UInt8] {
+  private static func body(_ value: String, expected: UInt64?) -> JSONValue {
     let text = JSONValue.string(value)
-    let body: JSONValue =
-      expected.map { ["value": text, "ifVersion": .number($0)] } ?? ["value": text]
-    return body.compact
-  }
-
-  private func result(
-    of response: NodeConnection.Response, _ operation: HistoryOperation
-  ) -> HistoryResult {
-    guard
-      let result = KeyResponse.result(status: response.status, body: response.body, to: operation),
-      operation.admits(result)
-    else {
-      let text = String(decoding: response.body.prefix(300), as: UTF8.self)
-      log.update {
-        $0.unexpected.append("\(operation.name) returned \(response.status): \(text)")
-      }
-      return .unknown
-    }
-    return result
+    return expected.map { ["value": text, "ifVersion": .number($0)] } ?? ["value": text]
   }
 
   private func trackVersion(_ result: HistoryResult, _ keyIndex: Int) {
@@ -144,6 +117,18 @@ final class CommandClient {
 
 /// The meaning of an API response in a history.
 package enum KeyResponse {
+  /// Returns the result of a call with retries, or `nil` if its last response is unexpected.
+  package static func result(of call: AgentCall, to operation: HistoryOperation) -> HistoryResult? {
+    guard let response = call.response, !ScenarioLog.isUnavailable(call) else {
+      // A refusal speaks only for the last attempt.
+      return call.hasUnknownAttempt ? .unknown : .refused
+    }
+    guard let result = result(status: response.status, body: response.body, to: operation),
+      operation.admits(result)
+    else { return nil }
+    return result
+  }
+
   /// Returns an operation's result, or `nil` if the response is unexpected.
   package static func result(
     status: Int, body: [UInt8], to operation: HistoryOperation
@@ -168,6 +153,12 @@ package enum KeyResponse {
     case (.put, 200), (.compareAndSet, 200): return number("version").map { .written(version: $0) }
     case (.compareAndSet, 409), (.delete, 409):
       return number("version").map { .conflict(version: $0) }
+    case (.lock, 200): return number("token").map { .acquired(token: $0) }
+    case (.lock, 409): return .held
+    case (.unlock, 200): return .released
+    case (.unlock, 404), (.unlock, 409): return .lost
+    // The lease has expired.
+    case (.lock, 404): return .refused
     case (.delete, 200):
       guard let isDeleted = json["deleted"]?.bool, let revision = number("revision") else {
         return nil

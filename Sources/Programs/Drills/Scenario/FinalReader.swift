@@ -13,7 +13,13 @@ struct FinalReader {
   init(_ history: History) {
     self.history = history
     var keys: [String] = []
-    for record in history.records where !keys.contains(record.key) { keys.append(record.key) }
+    for record in history.records {
+      switch record.operation {
+      case .get, .put, .compareAndSet, .delete:
+        if !keys.contains(record.key) { keys.append(record.key) }
+      case .lock, .unlock, .watch: break
+      }
+    }
     self.keys = keys
   }
 

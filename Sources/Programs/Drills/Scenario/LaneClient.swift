@@ -1,12 +1,11 @@
 internal import Histories
 internal import JSONText
-internal import LoadKit
 internal import Platform
 internal import Primitives
 internal import ScenarioLanguage
 
-/// A client that writes to lanes through any node, at one level: questions, and CRDT records that
-/// other clients write at the same time.
+/// An agent that writes to lanes through one node after another, at one level: questions, and CRDT
+/// records that other agents write at the same time.
 final class LaneClient {
   /// The collections of CRDT records, with their policies.
   static let collections = [("drill-notes", "siblings"), ("drill-tags", "set")]
@@ -16,11 +15,12 @@ final class LaneClient {
   private let tier: WriteTier
   private let clients: ScenarioClients
   private let intervalNanoseconds: UInt64
+  private let threads: ThreadGroup
+  private let agent: ScenarioAgent
   private var random: Xoshiro256
-  private var selector: NodeSelector
   private var writes = 0
 
-  init(_ number: Int, _ tier: WriteTier, of clients: ScenarioClients) {
+  init(_ number: Int, _ tier: WriteTier, of clients: ScenarioClients, _ threads: ThreadGroup) {
     let load = clients.scenario.clients
     self.number = number
     self.tier = tier
@@ -29,7 +29,11 @@ final class LaneClient {
       1_000_000_000 * UInt64(Self.count(for: tier, load)) / load.writesPerSecond * 1_000_000
       / load.millionths(of: tier)
     random = Xoshiro256(seed: clients.seed, purpose: "\(tier.rawValue) client \(number)")
-    selector = NodeSelector(clients)
+    self.threads = threads
+    // Each level starts at other nodes.
+    let offset = WriteTier.allCases.prefix { $0 != tier }.count * load.count
+    agent = clients.agent(
+      offset + number, token: clients.tokens[number % clients.tokens.count], threads)
   }
 
   /// Returns the number of clients for a level: enough to sustain its rate while requests time out,
@@ -43,34 +47,42 @@ final class LaneClient {
   }
 
   /// Runs until the threads are cancelled.
-  func run(_ threads: ThreadGroup) {
+  func run() {
     var next = SystemClock.nanoseconds + random.next(in: 0...intervalNanoseconds)
     while threads.wait(until: next) {
-      let (request, read) = nextRequest()
-      let call = SystemClock.nanoseconds
-      next = call + random.next(in: 0...(2 * intervalNanoseconds))
-      let outcome = selector.send(
-        request, nodeTimeoutMilliseconds: clients.timeoutMilliseconds, &random
-      ) { $0 >= 500 }
-      clients.log.update {
-        _ = $0.record(outcome, tier, call: call, node: selector.lastNode, expecting: read)
-      }
+      next = SystemClock.nanoseconds + random.next(in: 0...(2 * intervalNanoseconds))
+      agent.rotate()
+      write()
     }
   }
 
-  private func nextRequest() -> (PlainRequest, ScenarioLog.Read?) {
+  private func write() {
     writes += 1
     let text = "\(number)-\(tier.rawValue)-\(writes)"
     let record = "record-\(random.next(below: LaneClient.records))"
-    let (method, path, body): (String, String, JSONValue) =
-      switch random.next(below: 4) {
-      case 0..<2: ("POST", "/v1/questions", ["text": .string("What is \(text) of the drill?")])
-      case 2: ("PUT", "/v1/records/drill-notes/\(record)", ["value": .string(text)])
-      // open set: random numbers below 4
-      default: ("POST", "/v1/records/drill-tags/\(record)/set", ["add": .string(text)])
-      }
-    let token = clients.tokens[number % clients.tokens.count]
-    let read = body["add"].map { ("/v1/records/drill-tags/\(record)", $0.compactText) }
-    return (clients.request(method, path, body, tier, token: token), read)
+    switch random.next(below: 4) {
+    case 0..<2:
+      let question = "What is \(text) of the drill?"
+      let call = send("POST", "/v1/questions", ["text": .string(question)])
+      if call.hasUnknownAttempt { clients.log.update { _ = $0.retriedQuestions.insert(question) } }
+    case 2: send("PUT", "/v1/records/drill-notes/\(record)", ["value": .string(text)])
+    // open set: random numbers below 4
+    default:
+      let path = "/v1/records/drill-tags/\(record)"
+      let element = JSONValue.string(text)
+      send("POST", path + "/set", ["add": element], expecting: (path, element.compactText))
+    }
+  }
+
+  @discardableResult
+  private func send(
+    _ method: String, _ path: String, _ body: JSONValue, expecting read: ScenarioLog.Read? = nil
+  ) -> AgentCall {
+    let call = agent.send(method, clients.path(path, at: tier), body, policy: clients.policy)
+    clients.log.update { log in
+      let isAcknowledged = log.record(call, tier, expecting: read) != nil
+      if isAcknowledged, tier == .local { log.localWrites += log.attempts.suffix(1) }
+    }
+    return call
   }
 }

@@ -1,6 +1,5 @@
 internal import Histories
 internal import JSONText
-internal import LoadKit
 internal import Platform
 internal import Primitives
 internal import ProgramKit
@@ -8,7 +7,7 @@ internal import ScenarioLanguage
 
 /// The clients of a scenario, with their credentials and shared log.
 struct ScenarioClients: Sendable {
-  let log = Monitor(ScenarioLog())
+  let log: Monitor<ScenarioLog>
   let target: DrillTarget
   let scenario: Scenario
   let seed: UInt64
@@ -22,6 +21,8 @@ struct ScenarioClients: Sendable {
     self.scenario = scenario
     self.target = target
     self.seed = seed
+    let followers = Array(repeating: FollowerRecord(), count: scenario.subscribers)
+    log = Monitor(ScenarioLog(emptied: target.joiners, followers: followers))
     let count =
       scenario.clients.count + (scenario.questions == nil ? 0 : PlannedQuestion.answerCount + 1)
     let admin = target.client(0, .faultTolerant)
@@ -34,7 +35,7 @@ struct ScenarioClients: Sendable {
         "PUT", "/v1/collections/\(collection)?consistency=quorum", ["policy": .string(policy)],
         key: APIClient.freshKey())
       // A node that knows the collections knows the agents too, which were written before.
-      for node in target.ids.indices {
+      for node in target.founders {
         _ = try target.client(node, .faultTolerant).get("/v1/collections/\(collection)")
       }
     }
@@ -43,24 +44,45 @@ struct ScenarioClients: Sendable {
   /// The timeout for a write to a lane.
   var timeoutMilliseconds: Int { Int(scenario.clients.timeout.nanoseconds / 1_000_000) }
 
-  /// Builds a request that writes to a lane.
-  func request(
-    _ method: String, _ path: String, _ body: JSONValue, _ tier: WriteTier, token: String
-  ) -> PlainRequest {
-    PlainRequest(
-      method, "\(path)?consistency=\(tier.rawValue)&timeout=\(timeoutMilliseconds)", token: token,
-      key: APIClient.freshKey(), body: body.compact)
+  /// The retry policy for a write to a lane.
+  var policy: RetryPolicy { ScenarioAgent.policy(nodeTimeoutMilliseconds: timeoutMilliseconds) }
+
+  /// The mean time between two operations of a client of keys or locks.
+  var commandIntervalNanoseconds: UInt64 {
+    let commands = scenario.commands
+    return 1_000_000_000 * UInt64(commands.count + commands.lockers) / commands.perSecond
+  }
+
+  /// Returns the path and query of a write to a lane.
+  func path(_ path: String, at tier: WriteTier) -> String {
+    "\(path)?consistency=\(tier.rawValue)&timeout=\(timeoutMilliseconds)"
+  }
+
+  /// Returns an agent that follows the failover rule. Consecutive numbers start at different nodes.
+  func agent(_ number: Int, token: String, _ threads: ThreadGroup) -> ScenarioAgent {
+    let founders = target.founders
+    return ScenarioAgent(at: founders[number % founders.count], token: token, of: self, threads)
   }
 
   /// Starts threads that work until the group is cancelled. Each level has its own, so that one
   /// which is unavailable does not hold up the others.
   func start(in threads: ThreadGroup) {
     for number in 0..<scenario.commands.count {
-      threads.start { CommandClient(number, of: self).run(threads) }
+      threads.start { CommandClient(number, of: self, threads).run() }
+    }
+    let firstWatcher = scenario.commands.count + scenario.commands.lockers
+    for number in scenario.commands.count..<firstWatcher {
+      threads.start { LockClient(number, of: self, threads).run() }
+    }
+    for number in firstWatcher..<firstWatcher + scenario.commands.watchers {
+      threads.start { WatchClient(number, of: self, threads).run() }
+    }
+    for number in 0..<scenario.subscribers {
+      threads.start { FollowerClient(number, of: self, threads).run() }
     }
     for tier in WriteTier.allCases where scenario.clients.millionths(of: tier) > 0 {
       for number in 0..<LaneClient.count(for: tier, scenario.clients) {
-        threads.start { LaneClient(number, tier, of: self).run(threads) }
+        threads.start { LaneClient(number, tier, of: self, threads).run() }
       }
     }
   }
