@@ -24,7 +24,8 @@ package struct Backoff: Sendable {
     let remaining = remaining
     guard remaining > 0 else { return false }
     let delay = min(remaining, delayMilliseconds)
-    for elapsed in stride(from: 0, to: delay, by: Self.sliceMilliseconds) where !isCancelled() {
+    for elapsed in stride(from: 0, to: delay, by: Self.sliceMilliseconds) {
+      if isCancelled() { break }
       SystemClock.pause(milliseconds: min(delay - elapsed, Self.sliceMilliseconds))
     }
     delayMilliseconds = min(delayMilliseconds * 3 / 2 + 1, delayMillisecondsMax)
