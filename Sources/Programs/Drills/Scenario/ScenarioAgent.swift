@@ -84,7 +84,11 @@ final class ScenarioAgent {
   /// Reports an error of `sdk` as unexpected, unless a fault can explain it.
   func check(_ error: any Error, of activity: String) {
     if error is Interruption || error is SwarmUnreachable { return }
-    if let refusal = error as? APIRefusal, [421, 503, 504].contains(refusal.status) { return }
+    if let refusal = error as? APIRefusal,
+      ScenarioLog.meansUnavailable(status: refusal.status, text: refusal.detail)
+    {
+      return
+    }
     log.update { $0.unexpected.append("\(activity) failed: \(error)") }
   }
 

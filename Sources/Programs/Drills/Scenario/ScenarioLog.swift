@@ -74,7 +74,12 @@ struct ScenarioLog: Sendable {
   /// Whether a call has ended because no node could serve it.
   static func isUnavailable(_ call: AgentCall) -> Bool {
     guard let status = call.response?.status else { return true }
-    return [421, 503, 504].contains(status) || status == 500 && call.summary.contains(diskFullText)
+    return meansUnavailable(status: status, text: call.summary)
+  }
+
+  /// Whether a fault can explain an error response.
+  static func meansUnavailable(status: Int, text: String) -> Bool {
+    status == 500 ? text.contains(diskFullText) : [421, 503, 504].contains(status)
   }
 
   /// Whether a node has refused a write for a reason that the scenario explains, and that the
