@@ -1,6 +1,15 @@
 internal import Primitives
 internal import Records
 
+/// A member's campaign in its current term. It outlasts the election timeout, because votes that
+/// arrive during the next pre-vote still elect it. It does not outlast a restart, or the same ID
+/// could win a term twice.
+struct Candidacy: Sendable {
+  let start: Instant
+  /// The other voters that have granted their vote.
+  var votes: [RaftID] = []
+}
+
 extension Raft {
   /// Whether this member may campaign: it is a voter in the active configuration, or in the
   /// committed one while its removal is uncommitted. The latter matters when the others need
@@ -24,12 +33,17 @@ extension Raft {
     case .preCandidate, .candidate: timers.failedRounds += 1
     case .follower, .leader: break
     }
-    votesGranted.removeAll(keepingCapacity: true)
+    preVotesGranted.removeAll(keepingCapacity: true)
+    deference.recordRound()
     become(.preCandidate, into: &effects)
     resetElectionTimer(at: now)
-    let (index, entryTerm) = lastDurableEntry
-    broadcast(.preVote(lastIndex: index, lastTerm: entryTerm), inTerm: term + 1, into: &effects)
+    broadcast(preVoteRequest, inTerm: term + 1, into: &effects)
     tallyVotes(at: now, into: &effects)
+  }
+
+  var preVoteRequest: RaftMessage.Body {
+    let (index, entryTerm) = lastDurableEntry
+    return .preVote(lastIndex: index, lastTerm: entryTerm)
   }
 
   /// Starts a new term and requests votes.
@@ -38,7 +52,7 @@ extension Raft {
     setLeader(nil, into: &effects)
     advanceTerm(to: term + 1)
     vote = id
-    votesGranted.removeAll(keepingCapacity: true)
+    candidacy = Candidacy(start: now)
     become(.candidate, into: &effects)
     resetElectionTimer(at: now)
     let (index, entryTerm) = lastDurableEntry
@@ -71,27 +85,35 @@ extension Raft {
 
   /// Advances the election if a quorum has granted its votes.
   mutating func tallyVotes(at now: Instant, into effects: inout RaftEffects) {
-    switch role {
-    case .follower, .leader: return
-    case .preCandidate:
-      if hasQuorum { campaign(isTransfer: false, at: now, into: &effects) }
-    case .candidate:
-      // The self-vote must be durable even if the others suffice, or this ID could win a term
-      // twice.
-      if disk.term == term, disk.vote == id, hasQuorum { becomeLeader(at: now, into: &effects) }
+    // The self-vote must be durable even if the others suffice, or this ID could win a term twice.
+    if let candidacy, disk.term == term, disk.vote == id, isQuorum(with: candidacy.votes) {
+      return becomeLeader(after: now.since(candidacy.start), at: now, into: &effects)
+    }
+    guard role == .preCandidate, isQuorum(with: preVotesGranted) else { return }
+    // After a crash hint the timeouts are not in doubt, and waiting could only delay the failover.
+    if timers.fastRounds == 0 { deference.recordQuorum(at: now, window: preVoteGapMax) }
+    if deference == .waiting {
+      // Grants of earlier rounds keep arriving for a round trip, and each restarts the wait. It
+      // thus follows a delay that has not been measured yet.
+      resetElectionTimer(at: now)
+    } else {
+      campaign(isTransfer: false, at: now, into: &effects)
     }
   }
 
-  private var hasQuorum: Bool {
-    configuration.isQuorum { $0 == id || votesGranted.contains($0) }
+  private func isQuorum(with others: [RaftID]) -> Bool {
+    configuration.isQuorum { $0 == id || others.contains($0) }
   }
 
-  /// Takes over as leader after winning an election.
-  private mutating func becomeLeader(at now: Instant, into effects: inout RaftEffects) {
+  /// Takes over as leader after winning an election that took `campaignTime`.
+  private mutating func becomeLeader(
+    after campaignTime: TimeSpan, at now: Instant, into effects: inout RaftEffects
+  ) {
     precondition(
       termLeader == nil && vote == id && disk.term == term,
       "R1: leading term \(term), durable is \(disk.term)")
     become(.leader, into: &effects)
+    candidacy = nil
     termLeader = id
     setLeader(id, into: &effects)
     timers.failedRounds = 0
@@ -99,7 +121,8 @@ extension Raft {
     timers.election = nil
     timers.heartbeat = now
     timers.learnerHeartbeat = now
-    timers.quorum = now + electionTimeout
+    // The first responses take as long as the votes did, whatever the measured round trip says.
+    timers.quorum = now + max(electionTimeout, min(campaignTime * 2, Raft.syncTimeMax))
     timers.stallExtension = .zero
     round = 0
     isRoundDue = true
@@ -116,14 +139,16 @@ extension Raft {
 
   // MARK: Votes
 
-  /// Responds to a pre-vote request. Changes no state: a pre-vote is not binding.
-  func handlePreVote(
+  /// Responds to a pre-vote request. Changes no term, vote or timer: a pre-vote is not binding.
+  mutating func handlePreVote(
     _ message: RaftMessage, _ lastIndex: UInt64, _ lastTerm: UInt64, at now: Instant,
     into effects: inout RaftEffects
   ) {
     let isGranted =
       message.term > term && isUpToDate(lastIndex, lastTerm)
       && !hasLiveLeader(otherThan: message.from, at: now)
+    let isBetter = (lastTerm, lastIndex) > (log.lastTerm, log.lastIndex) || message.from < id
+    if isGranted, isBetter { deference.recordRival(at: now) }
     effects.sends.append(
       RaftMessage(
         from: id, to: message.from, term: isGranted ? message.term : term,
@@ -175,10 +200,15 @@ extension Raft {
       if !isGranted { becomeFollower(inTerm: message.term, of: nil, at: now, into: &effects) }
       return
     }
-    guard isGranted, role == expectedRole, message.term == expectedTerm,
-      configuration.isVoter(message.from), !votesGranted.contains(message.from)
-    else { return }
-    votesGranted.append(message.from)
+    let voter = message.from
+    guard isGranted, message.term == expectedTerm, configuration.isVoter(voter) else { return }
+    if expectedRole == .preCandidate {
+      guard role == .preCandidate else { return }
+      if !preVotesGranted.contains(voter) { preVotesGranted.append(voter) }
+    } else {
+      guard let votes = candidacy?.votes, !votes.contains(voter) else { return }
+      candidacy?.votes.append(voter)
+    }
     tallyVotes(at: now, into: &effects)
   }
 
@@ -196,6 +226,7 @@ extension Raft {
     timers.termsWithoutCommit += 1
     vote = nil
     voteDue = nil
+    deference = .unneeded
     termLeader = nil
     matchIndex = 0
     leaderCommit = 0
@@ -213,7 +244,7 @@ extension Raft {
     if wasLeader { clearLeaderState(into: &effects) }
     let isChange = role != .follower || isNewTerm
     role = .follower
-    votesGranted.removeAll(keepingCapacity: true)
+    candidacy = nil
     if isChange { effects.notices.append(.role(.follower, term: term)) }
     setLeader(leader, into: &effects)
     // A running election timer continues: only leader contact or a granted vote resets it.

@@ -38,6 +38,9 @@ extension Raft {
     if matchIndex > log.lastIndex || ackedIndex > matchIndex {
       return "R2: acknowledged \(ackedIndex), matched \(matchIndex), last \(log.lastIndex)"
     }
+    if candidacy != nil, role == .follower || vote != id || termLeader != nil {
+      return "R1: a \(role) counts votes in term \(term), which it cannot win"
+    }
     if let voteDue, vote != voteDue { return "R1: a vote due to \(voteDue)" }
     return nil
   }

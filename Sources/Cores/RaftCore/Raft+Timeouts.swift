@@ -22,6 +22,11 @@ extension Raft {
   /// vote request.
   var rankStep: TimeSpan { max(settings.rankStep, timers.roundTrip * 2) }
 
+  /// The longest time between two pre-vote rounds at the minimum timeouts, apart from rank: two
+  /// timeouts for a round, one for the late heartbeats of a leader that has stepped down, and one
+  /// until that leader is missed again.
+  var preVoteGapMax: TimeSpan { settings.electionBase * 4 }
+
   var readTimeout: TimeSpan { max(settings.readTimeout, commitTime * 4) }
   var pullTimeout: TimeSpan { max(settings.pullTimeout, timers.roundTrip * 3) }
   var snapshotTimeout: TimeSpan { max(settings.snapshotTimeout, commitTime * 6) }

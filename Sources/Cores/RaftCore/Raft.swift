@@ -15,6 +15,7 @@ package import Records
 /// - PreVote and CheckQuorum are always on; a leader without a quorum steps down silently.
 /// - Election timeouts are staggered by a rank that the leader publishes, and fully randomized only
 ///   after a failed round.
+/// - A pre-candidate gives way once to a better one, and votes that arrive after the timeout count.
 /// - A hint that the leader died only makes a follower forget it; term, vote and log still decide.
 /// - A candidate leads only after its own vote is durable, and advertises only durable entries: the
 ///   same ID could otherwise win one term twice, or win with votes granted to a longer log.
@@ -31,6 +32,7 @@ package import Records
 ///     └──────────────────────────────────────────────────────────────────┘
 ///           a later term, quorum lost, or removed
 ///   follower ── timeoutNow from the leader ──► candidate
+///   preCandidate ── a late vote quorum of its campaign in this term ──► leader
 /// ```
 ///
 /// Invariants:
@@ -82,7 +84,9 @@ package struct Raft: ProtocolCore {
   package internal(set) var leader: RaftID?
   /// The leader observed in this term; there can be no other.
   var termLeader: RaftID?
-  var votesGranted: [RaftID] = []
+  var preVotesGranted: [RaftID] = []
+  var deference = Deference.unneeded
+  var candidacy: Candidacy?
 
   // Follower state.
   /// The highest index known to match the current leader's log.

@@ -113,6 +113,8 @@ extension Raft {
     switch role {
     case .follower where timers.failedRounds == 0:
       deadline = now + base + rankStep * UInt64(rank)
+    case .preCandidate where deference == .waiting:
+      deadline = now + preVoteGapMax + rankStep * UInt64(rank + 1)
     case .preCandidate where timers.fastRounds > 0:
       timers.fastRounds -= 1
       deadline = now + rankStep
@@ -132,6 +134,7 @@ extension Raft {
     timers.leaderContact = now
     timers.failedRounds = 0
     timers.fastRounds = 0
+    deference.recordLeaderContact()
     resetElectionTimer(at: now)
   }
 
