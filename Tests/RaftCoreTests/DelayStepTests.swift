@@ -113,4 +113,13 @@ import Testing
     for voter in 1...2 { rig.receive(.voteResponse(isGranted: true), from: voter) }
     #expect(rig.raft.role == .preCandidate)
   }
+
+  @Test func `a pre-candidate asks a voter as soon as it connects`() throws {
+    var rig = try RaftHarness.follower()
+    #expect(rig.step(.connected(Fixture.id(2))).sends.isEmpty)
+    rig.campaign()
+    let effects = rig.step(.connected(Fixture.id(2)))
+    #expect(effects.bodies(to: 2) == [.preVote(lastIndex: 0, lastTerm: 0)])
+    #expect(effects.sends.map(\.term) == [2])
+  }
 }

@@ -77,8 +77,11 @@ extension Raft {
     send(.appendAccepted(index: index, entryTerm: entryTerm), to: leader, into: &effects)
   }
 
-  /// Resumes replication when a peer becomes reachable.
-  mutating func connect(_ peer: RaftID, at now: Instant) {
+  /// Resumes replication or the pre-vote when a peer becomes reachable.
+  mutating func connect(_ peer: RaftID, at now: Instant, into effects: inout RaftEffects) {
+    if role == .preCandidate, peer != id, configuration.isVoter(peer) {
+      effects.sends.append(RaftMessage(from: id, to: peer, term: term + 1, body: preVoteRequest))
+    }
     if let slot = progressIndex(of: peer) {
       if progress[slot].state == .snapshot {
         progress[slot].isOfferDue = true

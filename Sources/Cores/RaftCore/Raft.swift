@@ -170,7 +170,7 @@ package struct Raft: ProtocolCore {
     case .suspectLeader(let node):
       suspect(node, at: now, into: &effects)
     case .connected(let peer):
-      connect(peer, at: now)
+      connect(peer, at: now, into: &effects)
     case .disconnected(let peer):
       disconnect(peer, into: &effects)
     case .measured(let roundTrip):
