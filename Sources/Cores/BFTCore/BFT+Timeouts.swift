@@ -18,9 +18,9 @@ extension BFT {
     return min(max(delay, configuration.delayMin), configuration.delayMax)
   }
 
-  /// The time from arming until this node votes to nullify the view; zero if its leader is silent.
+  /// The time from arming until this node votes to nullify the view; zero if it skips the view.
   var currentTimeout: TimeSpan {
-    if views[view]?.proposal == nil, isLeaderSilent { return .zero }
+    if skipsView { return .zero }
     let timeout = viewTimeout(views[view]?.proposal == nil ? 2 : 3, backoff: backoffExponent)
     // After a day without a block, more views are unlikely to help and would exhaust `skippedMax`.
     return view - min(view, finalized.view) > BFT.slowdownThreshold ? timeout * 60 : timeout

@@ -79,8 +79,8 @@ extension BFT {
       signingGuard[view].nullify == nil,
       signingGuard[view].finalize == nil
     {
-      // A silent leader is no evidence of network delay, so do not back off.
-      if !isLeaderSilent { backoffExponent = min(backoffExponent + 1, BFT.backoffMax) }
+      // A skipped view is no evidence of network delay, so do not back off.
+      if !skipsView { backoffExponent = min(backoffExponent + 1, BFT.backoffMax) }
       vote(.nullify, in: view, for: .zero, into: &effects)
     }
     if let retry = retryAt, now.instant >= retry {

@@ -128,6 +128,8 @@ package struct BFT: ProtocolCore {
   var syncTime = TimeSpan.zero
   /// The round-trip time of the network, if the owner measures it.
   package var networkRoundTrip = TimeSpan.zero
+  /// The round-trip time to each live peer, if the owner measures it.
+  package var peerRoundTrips = SortedMap<NodeID, TimeSpan>()
   /// The latest view of this epoch in which each validator voted.
   var lastVotedView = SortedMap<UInt16, UInt64>()
   /// The last time that this node, as leader, lacked the certificates or blocks to choose a parent.

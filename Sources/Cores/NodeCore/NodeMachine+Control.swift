@@ -78,6 +78,7 @@ extension NodeMachine {
     cluster.writesPerMinute = control.state.settings.writesPerMinute
     cluster.clockUncertainUntil = time.untrustedUntil
     cluster.roundTrip = control.roundTrip
+    cluster.peerRoundTrips = control.peerRoundTrips
     lastPropagated = (control.state.swarmsChanged, control.hasBeenCurrent)
     effects.grow(forSwarms: swarms.count)
     for index in swarms.indices {
@@ -127,6 +128,7 @@ extension NodeMachine {
       || control.commonVersion != cluster.commonVersion
       || control.state.settings.writesPerMinute != cluster.writesPerMinute
       || control.roundTrip != cluster.roundTrip
+      || control.peerRoundTrips != cluster.peerRoundTrips
       || (!swarmNumbers.isEmpty
         && lastPropagated != (control.state.swarmsChanged, control.hasBeenCurrent))
     {

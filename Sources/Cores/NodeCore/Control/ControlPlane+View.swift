@@ -101,19 +101,36 @@ extension ControlPlane {
     }
     let hasMeasured = membershipEffects.hasRoundTripSample
     membershipEffects.removeAll()
-    if hasMeasured { updateRoundTrip(at: now) }
+    if hasMeasured {
+      updateRoundTrip(at: now)
+      updatePeerRoundTrips()
+    }
   }
 
-  /// Tracks the measured round-trip time, but not its noise: every change wakes every swarm.
   private mutating func updateRoundTrip(at now: Moment) {
     let current = raft.configuration
     let measured = membership.quorumRoundTrip(
       among: current.voters.compactMap { current.member($0)?.node })
-    let low = min(measured, roundTrip)
-    let high = max(measured, roundTrip)
-    guard high > .milliseconds(10), high * 4 > low * 5 else { return }
+    guard Self.exceedsNoise(measured, roundTrip) else { return }
     roundTrip = measured
     raft.handle(.measured(roundTrip: measured), at: now, into: &raftEffects)
+  }
+
+  private mutating func updatePeerRoundTrips() {
+    var current = SortedMap<NodeID, TimeSpan>()
+    for node in membership.liveNodes {
+      let measured = membership.quorumRoundTrip(among: [node])
+      guard measured > .zero else { continue }
+      let known = peerRoundTrips[node] ?? measured
+      current[node] = Self.exceedsNoise(measured, known) ? measured : known
+    }
+    peerRoundTrips = current
+  }
+
+  /// Whether two round-trip times differ enough to be tracked: every change wakes every swarm.
+  private static func exceedsNoise(_ one: TimeSpan, _ other: TimeSpan) -> Bool {
+    let high = max(one, other)
+    return high > .milliseconds(10) && high * 4 > min(one, other) * 5
   }
 
   /// Updates the coordinator's inputs if they have changed.

@@ -52,6 +52,8 @@ package struct ControlPlane: Sendable {
   var peers: [ControlPeer] = []
   /// The round-trip time to a majority of the voters, to which timeouts adapt.
   package internal(set) var roundTrip = TimeSpan.zero
+  /// The round-trip time to each live peer that was measured, by which distant leaders are skipped.
+  var peerRoundTrips = SortedMap<NodeID, TimeSpan>()
 
   // Commands.
   var session: ControlSession

@@ -3,7 +3,7 @@ package import Primitives
 package import Records
 
 /// A swarm's view of the cluster, which its node resends on every change.
-package struct ClusterView: Hashable, Sendable {
+package struct ClusterView: Equatable, Sendable {
   /// The nodes whose lanes are accepted, ascending.
   package var members: [NodeID] = []
   /// The voters that count toward quorums, one set per half of a joint Raft configuration, so that
@@ -23,6 +23,8 @@ package struct ClusterView: Hashable, Sendable {
   package var clockUncertainUntil: Instant?
   /// The round-trip time to a majority of the voters.
   package var roundTrip = TimeSpan.zero
+  /// The round-trip time to each live peer that was measured.
+  package var peerRoundTrips = SortedMap<NodeID, TimeSpan>()
 
   package init() {}
 }

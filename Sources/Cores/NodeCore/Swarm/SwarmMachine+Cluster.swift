@@ -16,6 +16,7 @@ extension SwarmMachine {
     let haveVotersChanged = view.changes != cluster.changes
     cluster = view
     finality?.engine.networkRoundTrip = view.roundTrip
+    finality?.engine.peerRoundTrips = view.peerRoundTrips
     protocolVersion = min(view.protocolVersion, finalVersion ?? .max)
     tables.recentWrites.limit(to: view.writesPerMinute)
     if haveVotersChanged { updateVoters(into: &effects) }
