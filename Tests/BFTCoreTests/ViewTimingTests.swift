@@ -107,4 +107,20 @@ import Testing
       #expect(hasNullified(index, view: 1) == joins)
     }
   }
+
+  /// The first timeout is 225 ms, and 325, 475 and 700 ms after one, two and three steps.
+  @Test(
+    arguments: [(230, 325), (1_000, 700), (60_000, 325)] as [(UInt64, UInt64)])
+  mutating func `the backoff follows a slow nullification, but not an outage`(
+    elapsed: UInt64, timeout: UInt64
+  ) throws {
+    let index = validator(2)
+    cluster.step(index, .work(true))
+    wait(milliseconds: elapsed, at: index)
+    try receiveNullification(of: 1, at: index)
+    wait(milliseconds: timeout - 1, at: index)
+    #expect(!hasNullified(index, view: 2))
+    wait(milliseconds: 1, at: index)
+    #expect(hasNullified(index, view: 2))
+  }
 }

@@ -6,6 +6,8 @@ internal import Records
 extension BFT {
   /// The maximum backoff exponent.
   static let backoffMax = 12
+  /// The maximum number of backoff steps that one slow nullification adds.
+  private static let catchUpStepsMax = 3
 
   /// The time that a message is assumed to take until the response to it is durable.
   package var assumedDelay: TimeSpan {
@@ -51,6 +53,21 @@ extension BFT {
     }
     while backoffExponent > 0, elapsed <= viewTimeout(2, backoff: backoffExponent - 1) {
       backoffExponent -= 1
+    }
+  }
+
+  /// Records that the current view was nullified.
+  ///
+  /// If that took longer than the next view may take, the delay has risen by more than one step of
+  /// backoff, and each further step would cost another failed view. A wait beyond `delayMax` was an
+  /// outage, which says nothing about the delay.
+  mutating func measureNullification(at now: Moment) {
+    guard let armedAt else { return }
+    let elapsed = now.instant.since(armedAt)
+    guard elapsed <= configuration.delayMax else { return }
+    let limit = min(backoffExponent + BFT.catchUpStepsMax, BFT.backoffMax)
+    while backoffExponent < limit, elapsed > viewTimeout(3, backoff: backoffExponent) {
+      backoffExponent += 1
     }
   }
 

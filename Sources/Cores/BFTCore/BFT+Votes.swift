@@ -175,7 +175,9 @@ extension BFT {
     guard isNew else { return }
     parentMissedAt = nil
     trackOpenView(certificate)
-    if statement.view == view, statement.kind != .nullify { measureView(at: now) }
+    if statement.view == view {
+      if statement.kind == .nullify { measureNullification(at: now) } else { measureView(at: now) }
+    }
     if statement.kind == .notarize, case nil = pendingNotarization {
       pendingNotarization = certificate
     } else {
