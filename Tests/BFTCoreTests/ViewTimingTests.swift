@@ -123,4 +123,13 @@ import Testing
     wait(milliseconds: 1, at: index)
     #expect(hasNullified(index, view: 2))
   }
+
+  @Test mutating func `a validator that connects gets the votes of a stalled view at once`() {
+    let index = validator(1)
+    cluster.step(index, .work(true))
+    wait(milliseconds: 225, at: index)
+    cluster.queue = []
+    cluster.connect(index)
+    #expect(hasNullified(index, view: 1))
+  }
 }

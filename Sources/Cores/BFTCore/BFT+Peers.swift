@@ -26,6 +26,10 @@ extension BFT {
     if let lastHandover { effects.sends.append((peer, .handoverCertificate(lastHandover))) }
     for message in messagesToResend { effects.sends.append((peer, message)) }
     if let recoveryQuery { effects.sends.append((peer, recoveryQuery)) }
+    // A stalled view may lack only what this peer missed, and the retry timer may have backed off.
+    if armedAt != nil, isValidator, isValidator(peer) {
+      for message in retryMessages { effects.sends.append((peer, message)) }
+    }
   }
 
   var status: FinalityStatus {
