@@ -100,6 +100,29 @@ import Testing
     #expect(harness.gossip.brokenInvariant == nil)
   }
 
+  @Test func `a pull from an unavailable peer moves to another at once`() throws {
+    var harness = Harness.connected()
+    harness.advertise(harness.left.lane, 5)
+    let pull = try #require(harness.wait(until: 60).first)
+    harness.advertise(harness.left.lane, 5, from: harness.rightPeer)
+    harness.end(pull, .unavailable, at: 260)
+    #expect(harness.wait(until: 260).map(\.peer) == [harness.rightPeer])
+    #expect(harness.gossip.brokenInvariant == nil)
+  }
+
+  @Test func `an unavailable peer is retried at a constant interval and delays no other`() throws {
+    var harness = Harness.connected()
+    harness.advertise(harness.left.lane, 5)
+    for now in stride(from: UInt64(100), through: 900, by: 100) {
+      let pull = try #require(harness.wait(until: now).first)
+      harness.end(pull, .unavailable, at: now)
+      #expect(harness.gossip.nextDeadline == Fixture.moment(now + 100).instant)
+      #expect(harness.wait(until: now + 1).isEmpty)
+    }
+    harness.advertise(harness.left.lane, 5, from: harness.rightPeer, at: Fixture.moment(910))
+    #expect(harness.wait(until: 910).map(\.peer) == [harness.rightPeer])
+  }
+
   @Test func `a node whose peers are all busy sleeps until one is free`() throws {
     var limits = GossipLimits()
     limits.pullsPerPeerMax = 1

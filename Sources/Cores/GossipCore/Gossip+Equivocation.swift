@@ -63,6 +63,7 @@ extension Gossip {
     guard number > 0, lanes[index].fault == nil, lanes[index].pull == nil,
       lanes[index].pullNotBefore <= now.instant,
       Int(peer.value) < peers.count, peers[Int(peer.value)].isConnected,
+      peers[Int(peer.value)].pullNotBefore <= now.instant,
       number > peers[Int(peer.value)].bases[lanes[index].lane] ?? 0
     else { return }
     lanes[index].pullNotBefore = now.instant + limits.pullBackoffMin

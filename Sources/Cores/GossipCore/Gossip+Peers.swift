@@ -19,6 +19,7 @@ extension Gossip {
     peers[index].hasHello = false
     peers[index].isEager = true
     peers[index].isLazy = false
+    peers[index].pullNotBefore = .origin
     peers[index].announced.removeAll()
     let progress = fullProgress()
     for entry in progress { peers[index].announced[entry.lane] = entry }

@@ -6,7 +6,7 @@ extension Gossip {
   /// Records whether any connected peer is ahead in a lane.
   mutating func updateLag(ofLane index: Int, at now: Moment) {
     let lane = lanes[index].lane
-    let isBehind = isAnyPeer(aheadInLane: index, pullable: false)
+    let isBehind = peers.indices.contains { isPeer($0, aheadInLane: index, pullable: false) }
     let isWrittenHere = lane == ownLane && lanes[index].agreedEnd == nil
     if !isBehind || lanes[index].isStopped || isWrittenHere {
       lanes[index].behindSince = nil
@@ -47,7 +47,7 @@ extension Gossip {
     for index in lanes.indices {
       fetchEvidence(ofLane: index, at: now, into: &effects)
       guard let due = pullDue(ofLane: index), due <= now.instant,
-        let peer = choosePeer(forLane: index)
+        let peer = choosePeer(forLane: index, at: now)
       else { continue }
       let range = missingRange(ofLane: index, upTo: peer)
       startPull(ofLane: index, range, from: peer, now, into: &effects)
@@ -78,10 +78,10 @@ extension Gossip {
   func pullDue(ofLane index: Int) -> Instant? {
     guard let since = lanes[index].behindSince, lanes[index].pull == nil, !lanes[index].isStopped
     else { return nil }
-    guard isAnyPeer(aheadInLane: index, pullable: true) else { return nil }
+    guard let availableAt = earliestAvailability(forLane: index) else { return nil }
+    let notBefore = max(lanes[index].pullNotBefore, availableAt)
     // The next bundle may be here but invalid, or waiting for another lane or the clock. Pulling it
     // again helps only if its author equivocated, so retry rarely.
-    let notBefore = lanes[index].pullNotBefore
     if lanes[index].isBlocked && lanes[index].agreedEnd == nil {
       return max((lanes[index].blockedSince ?? since) + limits.pullBackoffMax, notBefore)
     }
@@ -89,16 +89,17 @@ extension Gossip {
   }
 
   /// Returns a random connected peer that is ahead in the lane and can accept a pull.
-  private mutating func choosePeer(forLane index: Int) -> PeerIndex? {
-    let candidates = peers.indices.filter { isPeer($0, aheadInLane: index, pullable: true) }
+  private mutating func choosePeer(forLane index: Int, at now: Moment) -> PeerIndex? {
+    let candidates = peers.indices.filter {
+      isPeer($0, aheadInLane: index, pullable: true) && peers[$0].pullNotBefore <= now.instant
+    }
     return candidates.isEmpty ? nil : peers[candidates[random.next(below: candidates.count)]].index
   }
 
-  private func isAnyPeer(aheadInLane index: Int, pullable: Bool) -> Bool {
-    for peer in peers.indices where isPeer(peer, aheadInLane: index, pullable: pullable) {
-      return true
-    }
-    return false
+  /// Returns the time from which some peer can be asked for a lane; `nil` if none can.
+  private func earliestAvailability(forLane index: Int) -> Instant? {
+    peers.indices.lazy.filter { isPeer($0, aheadInLane: index, pullable: true) }
+      .map { peers[$0].pullNotBefore }.min()
   }
 
   /// Returns whether a connected peer is ahead in a lane. With `pullable`, it must also be below
@@ -164,6 +165,12 @@ extension Gossip {
       lanes[index].pullNotBefore = now.instant
     } else if case .refused(let base) = outcome, base > lanes[index].number {
       lanes[index].pullNotBefore = now.instant
+    } else if outcome == .unavailable, !lanes[index].isForkSuspected {
+      // Only the peer is held back, so that others are asked at once. The delay does not grow: a
+      // pull from a silent peer fails without traffic, and its link may recover at any time.
+      // Evidence of a fork is fetched from any peer, and so needs the lane's backoff.
+      counters.pullsFruitless += 1
+      peers[Int(state.peer.value)].pullNotBefore = now.instant + limits.pullBackoffMin
     } else {
       counters.pullsFruitless += 1
       let doublings = min(lanes[index].failedPullCount, 16)

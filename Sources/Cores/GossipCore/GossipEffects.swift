@@ -18,8 +18,10 @@ package struct PullID: Hashable, Comparable, Sendable {
 package enum PullOutcome: Hashable, Sendable {
   /// The peer finished its response.
   case complete
-  /// The connection failed, or the peer refused, timed out or sent a malformed bundle.
+  /// The connection failed, or the peer refused or sent a malformed bundle.
   case failed
+  /// The peer is silent or cannot accept a request, which says nothing about the other peers.
+  case unavailable
   /// The peer does not hold the lane up to this number.
   case refused(base: UInt64)
 }

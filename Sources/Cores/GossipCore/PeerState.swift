@@ -26,6 +26,8 @@ struct PeerState: Sendable {
   var bases = SortedMap<LaneID, UInt64>()
   /// The number of in-flight pulls from the peer.
   var pullCount = 0
+  /// The time until which the peer gets no pulls, because it was unavailable.
+  var pullNotBefore = Instant.origin
 
   init(index: PeerIndex, node: NodeID) {
     self.index = index
