@@ -123,6 +123,7 @@ extension Connection {
         }
       }
     case .requestOut:
+      progressedAt = transport.loop.now()
       try assembler.consume(bytes, frameBytesMax: limit) { frame in
         receive(response: frame, on: stream)
       }
@@ -177,7 +178,8 @@ extension Connection {
     guard let stream = streams[number] else { return }
     let before = stream.outgoing.bufferedBytes
     stream.outgoing.acknowledge(upTo: offset)
-    stream.progressedAt = transport.loop.now()
+    progressedAt = transport.loop.now()
+    stream.progressedAt = progressedAt
     bufferedBytes -= before - stream.outgoing.bufferedBytes
     if !fullStreams.isEmpty { notifyWritable() }
   }

@@ -74,6 +74,10 @@ final class Connection {
   var unresponsiveSince = UInt64.max
   /// The earliest time for the next datagram to an unresponsive peer.
   var nextProbeAt: UInt64 = 0
+  /// The time at which the peer last acknowledged stream data or sent part of a response.
+  var progressedAt: UInt64 = 0
+  /// The earliest time to skip the retransmission backoff again.
+  var nextSkipAt: UInt64 = 0
   /// The peer is dialled again without delay when this connection ends.
   var redialsImmediately = false
   /// The earliest time to notify the owner again that the peer's host refuses packets.
@@ -286,16 +290,26 @@ final class Connection {
     guard requestsOutOpen > 0 else { return .max }
     var earliest = UInt64.max
     for stream in streams.values where stream.kind == .requestOut && !stream.hasEnded {
-      earliest = min(earliest, stream.deadline)
+      earliest = min(earliest, deadline(of: stream))
     }
     return earliest
+  }
+
+  private func deadline(of request: Stream) -> UInt64 {
+    switch request.silencePolicy {
+    case .wait: request.deadline
+    case .fail: min(request.deadline, silenceDeadline)
+    }
   }
 
   /// Fails the outbound requests that have timed out.
   func expireRequests(at now: UInt64) {
     guard requestsOutOpen > 0 else { return }
-    for stream in streams.values
-    where stream.kind == .requestOut && !stream.hasEnded && stream.deadline <= now {
+    // Selected first, because ending a request changes the silence deadline.
+    let expired = streams.values.filter {
+      $0.kind == .requestOut && !$0.hasEnded && deadline(of: $0) <= now
+    }
+    for stream in expired.sorted(by: { $0.id < $1.id }) {
       endRequest(stream, .timedOut, code: .requestTimedOut)
     }
   }

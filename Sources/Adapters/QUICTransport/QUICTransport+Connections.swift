@@ -68,6 +68,10 @@ extension QUICTransport {
       end(connection, .handshakeTimedOut, closePacket: nil)
       return
     }
+    // A silent peer causes probe timeouts, so this check needs no timer of its own.
+    if connection.isAnnounced, let key = connection.key, connection.silenceDeadline <= now {
+      startProbes(of: key)
+    }
     connection.expireRequests(at: now)
     if cquic_connection_expiry(connection.library) <= now {
       let result = cquic_connection_handle_expiry(connection.library, now)
@@ -147,6 +151,7 @@ extension QUICTransport {
     cquic_connection_keep_alive(connection.library, configuration.keepAliveInterval)
     if connection.role == .dialler { targets[key]?.dialling = nil }
     cancelRedial(key)
+    stopProbes(of: key)
     emit(.connected(connection.id, key, connection.address, connection.role))
     let earlyEvents = connection.earlyEvents
     connection.earlyEvents = []
@@ -247,6 +252,8 @@ extension QUICTransport {
       if byKey[key] === connection { byKey[key] = nil }
       emit(.disconnected(connection.id, key, reason))
     } else if let expected = connection.expectedKey, reason != .duplicate {
+      // Probes would only defeat the backoff from a peer that rejects this node.
+      if !connection.isUnanswered(endedBy: reason) { stopProbes(of: expected) }
       emit(.failedToConnect(expected, connection.address, reason))
     }
     connection.release()
@@ -298,7 +305,11 @@ extension QUICTransport {
     case .malformed: log(.warning, "peer closed for a breach", fields)
     case .closedHere, .abandoned, .shutDown, .closedByPeer, .idle, .handshakeTimedOut, .reset,
       .duplicate, .replaced, .protocolFailure, .unreachable:
-      log(.info, connection.isAnnounced ? "disconnected" : "handshake ended", fields)
+      // A member can be absent for weeks, so only attempts 1, 2, 4 and so on are of interest.
+      let attempts = peer.flatMap { targets[$0]?.attempts } ?? 0
+      let isRepetition = connection.isUnanswered(endedBy: reason) && attempts.nonzeroBitCount > 1
+      let event = connection.isAnnounced ? "disconnected" : "handshake ended"
+      log(isRepetition ? .debug : .info, event, fields)
     }
   }
 

@@ -4,6 +4,10 @@ import CQUIC
 package import Reactor
 
 extension QUICTransport {
+  /// The number of silent peers that are dialled per `reconnectDelayMax`. More of them share that
+  /// rate, since probes notice their return at a fraction of a handshake's cost.
+  private static let silentDialsMax = 4
+
   /// Keeps a connection to a peer until `forget`: dials now, and again whenever it is lost.
   ///
   /// A peer that is already connected, in either direction, is not dialled. Calling this again
@@ -47,7 +51,7 @@ extension QUICTransport {
 
   private func dial(_ key: PeerKey) {
     guard let target = targets[key], target.dialling == nil, byKey[key] == nil, !isShuttingDown,
-      let socket = sockets.first(where: { $0.address.family == target.address.family })
+      let socket = socket(for: target.address)
     else { return }
     guard connections.count < configuration.connectionsMax else {
       emit(.failedToConnect(key, target.address, .unreachable("the connection limit was reached")))
@@ -57,6 +61,7 @@ extension QUICTransport {
     do throws(DialFailure) {
       let connection = try startHandshake(at: target.address, on: socket, key)
       targets[key]?.dialling = connection.id
+      startProbes(of: key)
     } catch {
       emit(.failedToConnect(key, target.address, .unreachable("error \(error.code)")))
       scheduleRedial(key)
@@ -69,7 +74,7 @@ extension QUICTransport {
     guard !isShuttingDown, byAddress[address] == nil, !boundAddresses.contains(address),
       !ownAddresses.contains(address),
       connections.count < configuration.connectionsMax,
-      let socket = sockets.first(where: { $0.address.family == address.family })
+      let socket = socket(for: address)
     else { return }
     // The owner retries discovery later.
     _ = try? startHandshake(at: address, on: socket, nil)
@@ -139,11 +144,23 @@ extension QUICTransport {
   /// Dials a peer now, unless it is connected or has responded to the current attempt.
   func restartDial(_ key: PeerKey) {
     cancelRedial(key)
-    redial(key)
+    redial(key, endingAttemptWith: .handshakeTimedOut)
   }
 
-  /// Starts the next attempt once the backoff has elapsed.
-  private func redial(_ key: PeerKey) {
+  /// Dials a peer that responds to probes but not to the current attempt, at most once per
+  /// `reconnectDelayMax`.
+  func skipDialBackoff(_ key: PeerKey) {
+    let now = loop.now()
+    guard let target = targets[key], now >= target.nextImmediateDialAt, byKey[key] == nil,
+      isProbing(key), isSilent(key)
+    else { return }
+    targets[key]?.nextImmediateDialAt = now &+ configuration.reconnectDelayMax
+    targets[key]?.attempts += 1
+    restartDial(key)
+  }
+
+  /// Starts the next attempt, in place of one without a response.
+  private func redial(_ key: PeerKey, endingAttemptWith reason: DisconnectReason) {
     guard let target = targets[key] else { return }
     targets[key]?.timer = nil
     guard let id = target.dialling, let connection = connections[id] else {
@@ -152,7 +169,7 @@ extension QUICTransport {
     }
     guard !connection.hasReceived else { return }
     connection.redialsImmediately = true
-    end(connection, .unreachable("nothing is listening at that address"), closePacket: nil)
+    end(connection, reason, closePacket: nil)
   }
 
   /// Schedules an attempt with capped exponential backoff, jittered over the upper half of the
@@ -160,11 +177,13 @@ extension QUICTransport {
   private func scheduleRedial(_ key: PeerKey) {
     guard let target = targets[key], !isShuttingDown else { return }
     let doublings = UInt64(min(target.attempts, 16))
-    let backoff = min(configuration.reconnectDelayMax, configuration.reconnectDelayMin << doublings)
+    let share = isProbing(key) ? max(1, probes.count / QUICTransport.silentDialsMax) : 1
+    let backoffMax = configuration.reconnectDelayMax * UInt64(share)
+    let backoff = min(backoffMax, configuration.reconnectDelayMin << doublings)
     let delay = backoff / 2 + jitter.next(below: backoff / 2 + 1)
     targets[key]?.attempts += 1
     targets[key]?.timer = loop.schedule(at: loop.now() &+ delay) { [weak self] in
-      self?.redial(key)
+      self?.redial(key, endingAttemptWith: .unreachable("nothing is listening at that address"))
     }
   }
 }

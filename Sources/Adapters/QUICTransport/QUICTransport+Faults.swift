@@ -1,3 +1,4 @@
+import CPlatform
 import Reactor
 
 /// Fault injection for the packets of chosen peers. A connection caches its peer's fault, so
@@ -62,21 +63,20 @@ extension QUICTransport {
     while offset < bytes.count {
       let end = min(offset + segmentBytes, bytes.count)
       let packet = UnsafeRawBufferPointer(rebasing: bytes[offset..<end])
-      send(packet, under: fault, for: connection, to: remote)
+      send(packet, under: fault, on: connection.socket, from: connection.source, to: remote)
       offset = end
     }
     return connection.socket.pendingBurst == nil
   }
 
-  private func send(
-    _ packet: UnsafeRawBufferPointer, under fault: PeerFault, for connection: Connection,
-    to remote: UnsafeRawBufferPointer
+  /// Sends, drops or delays one packet.
+  func send(
+    _ packet: UnsafeRawBufferPointer, under fault: PeerFault, on socket: UDPSocket,
+    from source: cplatform_address?, to remote: UnsafeRawBufferPointer
   ) {
     switch injector.verdict(under: fault) {
     case .pass:
-      _ = send(
-        packet, segmentBytes: packet.count, on: connection.socket, from: connection.source,
-        to: remote)
+      _ = send(packet, segmentBytes: packet.count, on: socket, from: source, to: remote)
     case .block:
       counters.faultsBlocked += 1
     case .drop:
@@ -87,8 +87,8 @@ extension QUICTransport {
         !overflows
         && injector.delay(
           .init(
-            due: due, socket: connection.socket, remote: [UInt8](remote),
-            source: connection.source, bytes: [UInt8](packet)))
+            due: due, socket: socket, remote: [UInt8](remote), source: source,
+            bytes: [UInt8](packet)))
       if isQueued {
         counters.faultsDelayed += 1
         armDelay()

@@ -45,6 +45,10 @@ extension QUICTransport {
         _ = send(bytes, segmentBytes: bytes.count, on: path)
       }
     case nil:
+      let isVersionNegotiation = kind == CQUIC_ROUTE_LONG && header.version == 0
+      if isVersionNegotiation, receiveProbeResponse(ConnectionIdentifier(header.destination)) {
+        return
+      }
       if !path.isRelayed, injector.blocks(path.remote) {
         counters.faultsBlocked += 1
       } else if kind == CQUIC_ROUTE_LONG {

@@ -86,9 +86,7 @@ extension QUICTransport {
   private func deliver(_ frame: RelayFrame, through relay: PeerKey) {
     let peer = frame.peer
     let now = loop.now()
-    guard let address = targets[peer]?.address,
-      let socket = sockets.first(where: { $0.address.family == address.family })
-    else { return }
+    guard let address = targets[peer]?.address, let socket = socket(for: address) else { return }
     if frame.flags.contains(.restored) { return endRoute(to: peer) }
     let current = route(to: peer)
     if frame.flags.contains(.receivesDirectly), now < (current?.receivesDirectlyUntil ?? 0) {
@@ -139,7 +137,10 @@ extension QUICTransport {
 
   private func setRoute(to peer: PeerKey, through relay: PeerKey) {
     var route = route(to: peer) ?? RelayRoute(relay: relay, expiry: 0)
-    if route.expiry == 0 { log(.debug, "relaying", [("peer", "\(peer)"), ("relay", "\(relay)")]) }
+    if route.expiry == 0 {
+      log(.debug, "relaying", [("peer", "\(peer)"), ("relay", "\(relay)")])
+      if let connection = byKey[peer] { scheduleRetransmission(on: connection) }
+    }
     route.relay = relay
     route.expiry = loop.now() + RelayRoute.lifetime
     relays[peer] = route

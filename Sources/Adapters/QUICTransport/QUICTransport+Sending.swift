@@ -66,17 +66,20 @@ extension QUICTransport {
     return true
   }
 
-  /// Whether stream data has filled the congestion window of a long silent peer. Dialling then
-  /// notices its recovery sooner than QUIC's own probes do.
+  /// Whether stream data has filled the congestion window of a long silent peer. Replacing the
+  /// connection discards that stale backlog, and finds a peer that has moved to another address.
   private func isStalled(_ connection: Connection) -> Bool {
     connection.datagrams.count > 1
       && loop.now() - min(loop.now(), connection.unresponsiveSince) > Self.stallNanoseconds
   }
 
   /// Sends a request. The response arrives as frames followed by one end event.
-  package func request(_ frame: [UInt8], to id: PeerConnectionID) -> RequestResult {
+  package func request(
+    _ frame: [UInt8], to id: PeerConnectionID, ifSilent policy: SilencePolicy = .wait
+  ) -> RequestResult {
     requireSize(frame)
     guard let connection = announcedConnection(id) else { return .notConnected }
+    if policy == .fail, connection.silenceDeadline <= loop.now() { return .full }
     guard connection.bufferedBytes + frame.count <= configuration.bufferedBytesMax else {
       counters.sendsHeldBack += 1
       return .full
@@ -88,6 +91,7 @@ extension QUICTransport {
     stream.outgoing.append(frame: frame)
     stream.finishing = true
     stream.deadline = loop.now() &+ configuration.requestTimeout
+    stream.silencePolicy = policy
     connection.bufferedBytes += stream.outgoing.bufferedBytes
     connection.streams[number] = stream
     connection.requestRotation.append(stream)

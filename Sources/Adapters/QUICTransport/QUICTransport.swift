@@ -47,6 +47,10 @@ package final class QUICTransport {
   var byAddress: [SocketAddress: [Connection]] = [:]
   var closingCount = 0
   var targets: [PeerKey: DialTarget] = [:]
+  /// The probes of silent peers, at most one per peer, in the order of their next turn.
+  var probes: [PathProbe] = []
+  /// Fires when the next round of probes is due.
+  var probeTimer: TimerToken?
   /// The routes around broken links, at most one per target.
   var relays: [PeerKey: RelayRoute] = [:]
   /// The addresses at which discovery reached this node itself.
@@ -112,6 +116,7 @@ package final class QUICTransport {
       if let timer = target.timer { loop.cancel(timer) }
     }
     if let timer = injector.timer { loop.cancel(timer) }
+    if let probeTimer { loop.cancel(probeTimer) }
     for socket in sockets {
       if let registration = socket.registration { loop.deregister(registration) }
     }
@@ -164,6 +169,11 @@ package final class QUICTransport {
 
   /// The addresses bound, in the order of the configuration, with the ports the kernel chose.
   package var boundAddresses: [SocketAddress] { sockets.map(\.address) }
+
+  /// Returns the socket from which to reach an address.
+  func socket(for address: SocketAddress) -> UDPSocket? {
+    sockets.first { $0.address.family == address.family }
+  }
 
   func ownerAccepts(_ key: PeerKey, role: ConnectionRole) -> Bool {
     delegate?.transport(self, shouldAccept: key, role: role) ?? false

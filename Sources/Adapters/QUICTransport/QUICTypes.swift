@@ -222,3 +222,12 @@ extension QUICTransportDelegate {
 
 /// A node's raw Ed25519 public key (RFC 8032), which identifies it to peers.
 package typealias PeerKey = Digest
+
+/// The treatment of a request while its peer is silent, which means that it has acknowledged
+/// nothing for several round trips.
+package enum SilencePolicy: Sendable {
+  /// The request waits for its timeout.
+  case wait
+  /// The request is not sent, or times out at once. For requests that another peer can serve.
+  case fail
+}

@@ -57,6 +57,7 @@ final class Stream {
   private var retransmitEnd: UInt64 = 0
   /// The deadline of an outbound request.
   var deadline: UInt64 = .max
+  var silencePolicy = SilencePolicy.wait
 
   init(id: Int64, kind: Kind) {
     self.id = id

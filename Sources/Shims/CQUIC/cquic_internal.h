@@ -32,6 +32,8 @@ struct cquic_connection {
   cquic_identity *identity;
   // Later library versions assert that time never goes back, so each connection clamps it.
   uint64_t latest_time;
+  // How far the library's clock is ahead of the caller's.
+  uint64_t skipped_time;
   // Whether something of the packet read last could be decrypted.
   bool has_heard;
   ngtcp2_sockaddr_union local;
@@ -47,7 +49,7 @@ uint64_t cquic_decrypted(void);
 static inline uint64_t cquic_clamped(cquic_connection *connection, uint64_t now) {
   if (now > connection->latest_time)
     connection->latest_time = now;
-  return connection->latest_time;
+  return connection->latest_time + connection->skipped_time;
 }
 
 static inline ngtcp2_path cquic_path(cquic_connection *connection, cquic_address remote) {

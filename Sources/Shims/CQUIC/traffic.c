@@ -184,12 +184,22 @@ uint8_t cquic_connection_alert(cquic_connection *connection) {
 // Time and state
 
 void cquic_connection_sent(cquic_connection *connection, uint64_t now) {
-  if (ngtcp2_conn_get_handshake_completed(connection->library))
+  cquic_statistics statistics;
+  cquic_connection_statistics(connection, &statistics);
+  bool has_round_trip = statistics.minimum_rtt != UINT64_MAX;
+  if (ngtcp2_conn_get_handshake_completed(connection->library) && has_round_trip)
     ngtcp2_conn_update_pkt_tx_time(connection->library, cquic_clamped(connection, now));
 }
 
 uint64_t cquic_connection_expiry(cquic_connection *connection) {
-  return ngtcp2_conn_get_expiry(connection->library);
+  uint64_t expiry = ngtcp2_conn_get_expiry(connection->library);
+  if (expiry == UINT64_MAX)
+    return expiry;
+  return expiry > connection->skipped_time ? expiry - connection->skipped_time : 0;
+}
+
+void cquic_connection_skip_time(cquic_connection *connection, uint64_t duration) {
+  connection->skipped_time += duration;
 }
 
 int64_t cquic_connection_handle_expiry(cquic_connection *connection, uint64_t now) {
