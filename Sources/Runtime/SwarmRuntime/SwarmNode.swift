@@ -97,9 +97,10 @@ package protocol PeerNetwork: AnyObject {
   func sendConsensus(_ frame: [UInt8], to peer: PeerIndex) -> Bool
 
   /// Sends a request; `nil` when that cannot be done now.
-  func request(_ frame: [UInt8], of peer: PeerIndex) -> RequestID?
+  func request(_ frame: [UInt8], of peer: PeerIndex, ifSilent policy: SilencePolicy) -> RequestID?
   /// Sends a request to a member; `nil` when that cannot be done now.
-  func request(_ frame: [UInt8], ofMember member: NodeID) -> RequestID?
+  func request(_ frame: [UInt8], ofMember member: NodeID, ifSilent policy: SilencePolicy)
+    -> RequestID?
   /// Cancels a request in either direction.
   func cancel(_ id: RequestID)
   /// Counts, logs and cancels an invalid request.

@@ -15,7 +15,8 @@ extension PeerLinks {
   func requestNames() {
     guard !unnamedPeers.isEmpty, node.main.protocolVersion >= PeerLinks.nameVersion else { return }
     for member in unnamedPeers {
-      guard let id = request([RequestKind.name.rawValue], ofMember: member) else { continue }
+      let frame = [RequestKind.name.rawValue]
+      guard let id = request(frame, ofMember: member, ifSilent: .wait) else { continue }
       nameRequests[id] = member
     }
     unnamedPeers = []

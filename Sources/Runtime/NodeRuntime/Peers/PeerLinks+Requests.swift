@@ -9,16 +9,18 @@ internal import Telemetry
 /// Requests to and from peers, and their responses.
 extension PeerLinks {
   /// Sends a request to a peer; `nil` when that cannot be done now.
-  func request(_ frame: [UInt8], of peer: PeerIndex) -> RequestID? {
+  func request(_ frame: [UInt8], of peer: PeerIndex, ifSilent policy: SilencePolicy) -> RequestID? {
     guard let connection = connection(to: peer),
-      case .sent(let request) = transport.request(frame, to: connection)
+      case .sent(let request) = transport.request(frame, to: connection, ifSilent: policy)
     else { return nil }
     return request
   }
 
   /// Sends a request to a member by its node ID.
-  func request(_ frame: [UInt8], ofMember member: NodeID) -> RequestID? {
-    index(of: member).flatMap { request(frame, of: $0) }
+  func request(_ frame: [UInt8], ofMember member: NodeID, ifSilent policy: SilencePolicy)
+    -> RequestID?
+  {
+    index(of: member).flatMap { request(frame, of: $0, ifSilent: policy) }
   }
 
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {

@@ -30,7 +30,7 @@ final class PeerCalls {
     writer.writeRaw(body)
     // Forwarded requests leave capacity for reports and content.
     guard counts[member, default: 0] < PeerCalls.callsMax - (kind == .forward ? 64 : 0),
-      let id = links.request(writer.bytes, ofMember: member)
+      let id = links.request(writer.bytes, ofMember: member, ifSilent: .wait)
     else { return nil }
     pending[id] = (member, frame, end)
     counts[member, default: 0] += 1

@@ -91,7 +91,9 @@ final class RequestForwarder {
       }
     }
     let hosts = fleet.reachableHosts(of: swarm)
-    let isPreferred = { [links = fleet.node.links] in !isReadOnly($0) && links.isReachable($0) }
+    let isPreferred = { [links = fleet.node.links] (host: NodeID) in
+      !isReadOnly(host) && links.isReachable(host) && !links.transport.isSilent(host.key)
+    }
     attempt((hosts.filter(isPreferred) + hosts.filter { !isPreferred($0) })[...])
   }
 

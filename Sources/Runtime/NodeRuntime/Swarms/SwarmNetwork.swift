@@ -167,12 +167,15 @@ final class SwarmNetwork: SwarmLinks {
     !isUp(peer) || links.sendConsensus(wrap(frame), to: peer)
   }
 
-  func request(_ frame: [UInt8], of peer: PeerIndex) -> RequestID? {
-    isHost(peer) ? links.request([RequestKind.scoped.rawValue] + number + frame, of: peer) : nil
+  func request(_ frame: [UInt8], of peer: PeerIndex, ifSilent policy: SilencePolicy) -> RequestID? {
+    guard isHost(peer) else { return nil }
+    return links.request([RequestKind.scoped.rawValue] + number + frame, of: peer, ifSilent: policy)
   }
 
-  func request(_ frame: [UInt8], ofMember member: NodeID) -> RequestID? {
-    links.index(of: member).flatMap { request(frame, of: $0) }
+  func request(_ frame: [UInt8], ofMember member: NodeID, ifSilent policy: SilencePolicy)
+    -> RequestID?
+  {
+    links.index(of: member).flatMap { request(frame, of: $0, ifSilent: policy) }
   }
 
   func cancel(_ id: RequestID) { links.cancel(id) }

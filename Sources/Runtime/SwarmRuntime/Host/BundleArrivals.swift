@@ -101,7 +101,7 @@ extension SwarmHost {
     writer.write(bundle.number)
     var requestIDs: [RequestID] = []
     for peer in links.connectedPeers {
-      guard let id = links.request(writer.bytes, of: peer.index) else { continue }
+      guard let id = links.request(writer.bytes, of: peer.index, ifSilent: .wait) else { continue }
       arrivals.requests[id] = (nil, peer.node, false)
       requestIDs.append(id)
     }

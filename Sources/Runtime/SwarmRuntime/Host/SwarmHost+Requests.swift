@@ -64,12 +64,16 @@ extension SwarmHost {
   /// No pull starts under backpressure: flow control throttles pushes, but not responses.
   private func send(_ pull: GossipEffects.Pull) -> Bool {
     let frame = [RequestKind.pull.rawValue] + pull.request.encoded
-    if !links.arePaused, let request = links.request(frame, of: pull.peer) {
-      pulls[request] = (pull.identifier, pull.peer, 0)
-      return false
+    guard !links.arePaused else {
+      step(.pullEnded(pull.identifier, .failed))
+      return true
     }
-    step(.pullEnded(pull.identifier, .failed))
-    return true
+    guard let request = links.request(frame, of: pull.peer, ifSilent: .fail) else {
+      step(.pullEnded(pull.identifier, .unavailable))
+      return true
+    }
+    pulls[request] = (pull.identifier, pull.peer, 0)
+    return false
   }
 
   /// The size limit of a pull response: an honest peer stops at its limit, or after one bundle.
@@ -105,7 +109,8 @@ extension SwarmHost {
     guard let (pull, _, _) = pulls.removeValue(forKey: id) else { return }
     switch reason {
     case .complete: stores?.verifier.submit(.pullEnded(pull, .complete))
-    case .cancelledByPeer, .timedOut, .tooLarge, .disconnected:
+    case .timedOut: stores?.verifier.submit(.pullEnded(pull, .unavailable))
+    case .cancelledByPeer, .tooLarge, .disconnected:
       stores?.verifier.submit(.pullEnded(pull, .failed))
     }
   }

@@ -122,7 +122,10 @@ extension MemoryReplicator {
     let attemptDeadline =
       isLastReachable ? deadline : min(deadline, moment.instant + MemoryReplicator.replicaTimeout)
     counters.queriesForwarded += 1
-    sendRequest(.recall, query.encoded, of: replica, until: attemptDeadline) { [weak self] result in
+    sendRequest(
+      .recall, query.encoded, of: replica, until: attemptDeadline,
+      ifSilent: isLastReachable ? .wait : .fail
+    ) { [weak self] result in
       var best = best
       // An undecodable response counts as none.
       if case .success(let bytes) = result, let response = try? SpaceResponse(decoding: bytes) {
@@ -140,12 +143,13 @@ extension MemoryReplicator {
   /// Sends a member a request whose response is one frame.
   func sendRequest(
     _ kind: RequestKind, _ body: [UInt8], of member: NodeID, until deadline: Instant,
+    ifSilent policy: SilencePolicy = .wait,
     completion: @escaping (Result<[UInt8], ReadFault>) -> Void
   ) {
     let wait = swarm.waits.begin(
       .reading, until: deadline, onTimeout: .failure(.busy(retryAfterSeconds: 1)),
       completion: completion)
-    let request = swarm.links.request([kind.rawValue] + body, ofMember: member)
+    let request = swarm.links.request([kind.rawValue] + body, ofMember: member, ifSilent: policy)
     guard let request else {
       loop.schedule(at: loop.now()) { [weak swarm] in
         swarm?.waits.end(

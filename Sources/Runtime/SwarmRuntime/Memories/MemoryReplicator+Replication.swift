@@ -195,8 +195,11 @@ extension MemoryReplicator {
   private func send(_ effects: ReplicationEffects) {
     for (id, member, request) in effects.requests {
       let deadline = moment.instant + MemoryReplicator.requestTimeout
-      sendRequest(request.kind == .keep ? .keep : .fetch, request.body, of: member, until: deadline)
-      { [weak self] result in
+      // Another replica can serve a fetch, but cannot store texts in this member's place.
+      let kind: RequestKind = request.kind == .keep ? .keep : .fetch
+      sendRequest(
+        kind, request.body, of: member, until: deadline, ifSilent: kind == .fetch ? .fail : .wait
+      ) { [weak self] result in
         guard let self else { return }
         let hasDiskSpace = request.kind == .keep || !isDiskFull
         // To the core all failures of a request are the same.

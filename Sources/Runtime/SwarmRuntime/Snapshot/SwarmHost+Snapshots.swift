@@ -30,7 +30,7 @@ extension SwarmHost {
   func perform(_ effects: SnapshotFetch.Effects) {
     for request in snapshotRequests.remove(effects.cancelled) { links.cancel(request) }
     for outgoing in effects.requests {
-      if let request = links.request(outgoing.frame, of: outgoing.peer) {
+      if let request = links.request(outgoing.frame, of: outgoing.peer, ifSilent: .wait) {
         snapshotRequests.add(request, for: outgoing.identifier)
       } else {
         reopening?.relay.post(.failed(outgoing.identifier))
