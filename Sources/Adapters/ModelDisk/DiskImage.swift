@@ -36,9 +36,10 @@ struct DiskImage {
     inodes[inode].content.cached.apply(change)
     serial += 1
     inodes[inode].dirty.append((serial, change))
-    if case .write(let bytes, let offset) = change, !SparseBytes.isZero(bytes[...]) {
-      inodes[inode].lastWrite = (serial, offset..<offset + bytes.count)
-    }
+    guard case .write(let fragments) = change, let first = fragments.first,
+      let last = fragments.last, !fragments.allSatisfy(\.isZero)
+    else { return }
+    inodes[inode].lastWrite = (serial, first.offset..<last.offset + last.bytes.count)
   }
 
   /// Makes a directory's entries durable, or a file's changes up to a serial number.

@@ -41,8 +41,8 @@ final class ModelFile: OpenFile {
   }
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int?) throws(Errno) -> Int {
-    try apply(
-      .write(Array(bytes), at: offset ?? position.add(bytes.count, ordering: .relaxed).oldValue))
+    let start = offset ?? position.add(bytes.count, ordering: .relaxed).oldValue
+    try apply(.write(SparseBytes.fragments(of: bytes, at: start)))
     if flags & O_DSYNC != 0 { try sync() }
     return bytes.count
   }
