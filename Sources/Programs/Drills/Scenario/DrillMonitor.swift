@@ -1,7 +1,11 @@
 internal import Platform
 internal import ProgramKit
+internal import ScenarioKit
 
 /// A thread that polls every node's view of the control plane.
+///
+/// While all agree and no link is disrupted, only the leader is polled: it would hear of any
+/// election. Polling all nodes would be a third of the work of a simulation with little load.
 final class DrillMonitor {
   /// An interval during which a node reported itself as leader.
   struct LeaderInterval: Sendable {
@@ -16,6 +20,9 @@ final class DrillMonitor {
     var removed: Set<Int> = []
     var leaderIntervals: [LeaderInterval] = []
     var agreedAt: UInt64?
+    var areLinksDisrupted = false
+    /// The index in `leaderIntervals` of the undisputed leader.
+    var steadyInterval: Int?
   }
 
   /// The polling interval.
@@ -32,10 +39,27 @@ final class DrillMonitor {
         (id: $1, probe: target.operatorClient($0, target.polling))
       }
       while !threads.isCancelled {
-        DrillMonitor.probe(at: probes, state)
+        if !DrillMonitor.confirmLeader(among: probes, state) {
+          DrillMonitor.probe(at: probes, state)
+        }
         SystemClock.pause(milliseconds: DrillMonitor.intervalMilliseconds)
       }
     }
+  }
+
+  /// Extends the interval of the undisputed leader; false if there is none, or no longer.
+  private static func confirmLeader(
+    among nodes: [(id: String, probe: APIClient)], _ state: Monitor<State>
+  ) -> Bool {
+    let known = state.value
+    guard let index = known.steadyInterval else { return false }
+    let leader = known.leaderIntervals[index]
+    guard let view = ControlView(querying: nodes[leader.node].probe), view.role == "leader",
+      view.term == leader.term
+    else { return false }
+    let now = SystemClock.nanoseconds
+    state.update { $0.leaderIntervals[index].end = now }
+    return true
   }
 
   private static func probe(at nodes: [(id: String, probe: APIClient)], _ state: Monitor<State>) {
@@ -57,7 +81,11 @@ final class DrillMonitor {
         }
       }
       let members = views.indices.filter { !state.removed.contains($0) }.map { views[$0] }
-      if ControlView.agree(members) { state.agreedAt = state.agreedAt ?? now }
+      state.steadyInterval = nil
+      guard ControlView.agree(members) else { return }
+      state.agreedAt = state.agreedAt ?? now
+      guard !state.areLinksDisrupted, let term = members.first?.view?.term else { return }
+      state.steadyInterval = state.leaderIntervals.lastIndex { $0.term == term }
     }
   }
 
@@ -65,13 +93,20 @@ final class DrillMonitor {
   /// still requires down and paused nodes, but not removed ones.
   func updateNodes(from injector: FaultInjector) {
     state.update {
+      $0.steadyInterval = nil
+      $0.areLinksDisrupted = injector.links.isDisrupted
       $0.serving = injector.serving
       $0.removed = injector.nonMembers
     }
   }
 
   /// Clears the agreement time, so that the next agreement is measured.
-  func resetAgreement() { state.update { $0.agreedAt = nil } }
+  func resetAgreement() {
+    state.update {
+      $0.agreedAt = nil
+      $0.steadyInterval = nil
+    }
+  }
 
   /// The first time since the last reset at which all nodes had the same view.
   var agreedAt: UInt64? { state.value.agreedAt }
