@@ -1,7 +1,12 @@
+internal import Platform
 internal import ProgramKit
 
 /// The writes acknowledged to the clients of `drill operations`. This record outlives a restore.
 struct AcknowledgedWrites: Sendable {
+  /// The concurrent readers of one node. It delays each refusal of a revoked token by 250 ms, for
+  /// which a single reader would wait longer with every episode.
+  private static let readersMax = 16
+
   /// The questions with hidden answers that are still open.
   var hiddenQuestions: [String] = []
   /// Expectations that every member has met once.
@@ -45,6 +50,23 @@ struct AcknowledgedWrites: Sendable {
   /// violations.
   static func violations(
     of expectations: [Expectation], at member: OperationsClients.Member, milliseconds: Int,
+    isCancelled: @escaping @Sendable () -> Bool
+  ) -> [String] {
+    let readerCount = min(readersMax, expectations.count)
+    let violations = Lock([[String]](repeating: [], count: readerCount))
+    Threads.forEach(readerCount, threads: readerCount) { reader in
+      let start = reader * expectations.count / readerCount
+      let end = (reader + 1) * expectations.count / readerCount
+      let remaining = poll(
+        Array(expectations[start..<end]), at: member, milliseconds: milliseconds,
+        isCancelled: isCancelled)
+      violations.withLock { $0[reader] = remaining }
+    }
+    return violations.withLock { Array($0.joined()) }
+  }
+
+  private static func poll(
+    _ expectations: [Expectation], at member: OperationsClients.Member, milliseconds: Int,
     isCancelled: () -> Bool
   ) -> [String] {
     var backoff = Backoff(milliseconds: milliseconds)
