@@ -694,7 +694,7 @@ let testTargets: [Target] = [
   tests(
     "CommandLineToolTests",
     [
-      "AgentAPI", "Archives", "CommandLineTool", "Configuration", "Crypto", "HTTPClient",
+      "AgentAPI", "Archives", "CommandLineTool", "Configuration", "Crypto", "Drills", "HTTPClient",
       "JSONText", "ModelAgents", "OfflineTools", "Platform", "Primitives", "ProgramKit",
       "ProgramTestKit", "ProofFiles", "Records", "ScenarioLanguage",
     ], exclude: ["Golden"]),

@@ -66,6 +66,11 @@ package final class VirtualKernel: @unchecked Sendable {
   package var audit: String { String(scheduler.audit.value | 1 << 63, radix: 16) }
   package var elapsedNanoseconds: UInt64 { scheduler.now - VirtualScheduler.origin }
 
+  /// Calls `body` about once per virtual second. It runs between threads, and must not block.
+  package func onSecond(_ body: @escaping (_ elapsedSeconds: UInt64) -> Void) {
+    scheduler.onSecond = body
+  }
+
   var process: VirtualProcess { scheduler.current.process }
 
   /// Returns the machine of the processes that are started in a directory, which is its disk.

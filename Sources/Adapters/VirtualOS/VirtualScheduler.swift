@@ -21,6 +21,7 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
   private(set) var now = VirtualScheduler.origin
   private(set) var current: VirtualThread
   var audit = AuditHash()
+  var onSecond: ((_ elapsedSeconds: UInt64) -> Void)?
   private var next: VirtualThread?
   private var timers = TimerQueue()
   private var random: Xoshiro256
@@ -29,6 +30,7 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
   private var waiters: [UnsafeRawPointer: WaitQueue] = [:]
   private var lockWaiterCount = 0
   private var nextAlarm: UInt64 = 0
+  private var nextSecond: UInt64 = 0
 
   init(seed: UInt64, firstProcess: VirtualProcess) {
     random = Xoshiro256(seed: seed, purpose: "scheduler")
@@ -147,11 +149,7 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
   private func nextThread() -> VirtualThread {
     while let time = timers.earliest {
       now = max(now, time)
-      if now >= nextAlarm {
-        // SIGALRM ends a run whose virtual time has stopped.
-        alarm(300)
-        nextAlarm = now + 100_000_000
-      }
+      if now >= nextAlarm { reportProgress() }
       let event = timers.popDue(at: now)
       event?()
       guard let thread = next.take() else { continue }
@@ -160,6 +158,16 @@ final class VirtualScheduler: Scheduler, @unchecked Sendable {
       return thread
     }
     preconditionFailure("every thread is blocked for good")
+  }
+
+  private func reportProgress() {
+    // SIGALRM ends a run whose virtual time has stopped.
+    alarm(300)
+    nextAlarm = now + 100_000_000
+    let elapsedSeconds = (now - Self.origin) / 1_000_000_000
+    guard elapsedSeconds >= nextSecond else { return }
+    nextSecond = elapsedSeconds + 1
+    onSecond?(elapsedSeconds)
   }
 
   private func block(at address: UnsafeRawPointer, until deadline: UInt64) {

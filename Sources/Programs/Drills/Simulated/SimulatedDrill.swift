@@ -23,11 +23,13 @@ package enum SimulatedDrill {
       name: name, parsing: String(decoding: Files.read("scenario"), as: UTF8.self))
     // Real files can only be opened before the kernel exists.
     let outputs = try ["result", "history", "picture"].map { try DiskFile(creating: $0) }
+    let progress = try ProgressFile(scenario)
     let trace = ByteStream(1, name: "the trace")
     let kernel = VirtualKernel(seed: scenario.full.seed ?? 1, slot: slot)
     kernel.syncLatency =
       scenario.diskLatency.shortest.nanoseconds...scenario.diskLatency.longest.nanoseconds
-    kernel.programs[Files.executable] = { program($0, console) }
+    kernel.programs[Files.executable] = { program($0, console()) }
+    kernel.onSecond(progress.record)
     func print(machine: String, text: String) {
       let host = machine == "/" ? "operator" : Files.name(of: machine)
       let source = "\(kernel.elapsedNanoseconds / 1_000_000) ms \(host)"
@@ -36,7 +38,11 @@ package enum SimulatedDrill {
     }
     if isTraced { kernel.onOutput = print }
     var result: JSONValue
-    do { result = try run(scenario, kernel, history: outputs[1], picture: outputs[2]) } catch {
+    do {
+      result = try run(
+        scenario, kernel, console(onMessage: progress.begin), history: outputs[1],
+        picture: outputs[2])
+    } catch {
       result = ["failures": [.string("\(error)")]]
     }
     result = result.merging([
@@ -46,18 +52,20 @@ package enum SimulatedDrill {
     try outputs[0].write(result.compact, at: 0)
   }
 
-  /// The standard streams of the calling simulated process.
-  private static var console: Console {
+  /// Returns the standard streams of the calling simulated process.
+  private static func console(onMessage: (@Sendable (String) -> Void)? = nil) -> Console {
     let output = ByteStream(1, name: "output")
     let errors = ByteStream(2, name: "errors")
     // These writes cannot fail.
     return Console(output: ResultStream { (try? output.write(Array($0.utf8))) == nil ? 1 : 0 }) {
       try? errors.write(Array($0.utf8))
+      onMessage?($0)
     }
   }
 
   private static func run(
-    _ scenario: Scenario, _ kernel: VirtualKernel, history: DiskFile, picture: DiskFile
+    _ scenario: Scenario, _ kernel: VirtualKernel, _ console: Console, history: DiskFile,
+    picture: DiskFile
   ) throws -> JSONValue {
     for directory in ["/tmp", "/cluster"] { try Files.makeDirectory(directory) }
     let context = DrillContext(

@@ -14,7 +14,10 @@ struct FullRun: Sendable {
   let result: JSONValue
 
   /// Runs a scenario on the CPU of a slot, with the trace and the files that `arguments` ask for.
-  init(_ scenario: FullScenario, slot: Int, _ arguments: ArgumentList?, _ console: Console) throws {
+  init(
+    _ scenario: FullScenario, slot: Int, _ arguments: ArgumentList?, _ console: Console,
+    _ progress: SimulationProgress
+  ) throws {
     self.scenario = scenario
     let wantsTrace = arguments?.has("trace") ?? false
     let wantsJSON = arguments?.wantsJSON ?? false
@@ -31,7 +34,11 @@ struct FullRun: Sendable {
       launch.environment = [
         SimulatedDrill.slotVariable: "\(slot)", "SWIFT_DETERMINISTIC_HASHING": "1",
       ]
-      let status = System.processes.reap(try launch.start(), waiting: true) ?? -1
+      let child = try launch.start()
+      let describe: SimulationProgress.Status = {
+        "seed \(scenario.seed): \(ProgressFile.lastLine(in: directory) ?? "starting")"
+      }
+      let status = progress.track(describe) { System.processes.reap(child, waiting: true) ?? -1 }
       guard status == 0 else {
         let errors = String(
           decoding: try Files.readEnd("\(directory)/errors", limit: 4_096), as: UTF8.self)
@@ -71,6 +78,7 @@ struct FullRun: Sendable {
   /// Runs scenarios on several threads, and returns the results in order.
   static func all(
     _ scenarios: [FullScenario], threads: Int, _ arguments: ArgumentList? = nil, _ console: Console,
+    progress: SimulationProgress = SimulationProgress(),
     onResult: @escaping @Sendable (FullRun) -> Void = { _ in }
   ) throws -> [FullRun] {
     let pending = Monitor(Array(scenarios.enumerated())[...])
@@ -78,7 +86,7 @@ struct FullRun: Sendable {
       var runs: [(index: Int, run: FullRun)] = []
       while let (index, scenario) = pending.update({ $0.popFirst() }) {
         let run = try FullRun(
-          scenario, slot: Int(System.processes.currentID) + thread, arguments, console)
+          scenario, slot: Int(System.processes.currentID) + thread, arguments, console, progress)
         onResult(run)
         runs.append((index, run))
       }

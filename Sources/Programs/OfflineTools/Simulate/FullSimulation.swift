@@ -16,6 +16,17 @@ struct FullSimulation {
     if let name = ["plant", "nightly"].first(where: arguments.has) {
       throw UsageError("--full and --\(name) are mutually exclusive")
     }
+    let reports = try SimulationProgress.reporting(on: console) { try run(subjects, $0) }
+    let isPassed = reports.allSatisfy { $0["passed"] == .bool(true) }
+    if arguments.wantsJSON {
+      console.write(["passed": .bool(isPassed), "scenarios": .array(reports)] as JSONValue)
+    }
+    return isPassed ? ExitStatus.success : ExitStatus.failure
+  }
+
+  private func run(_ subjects: [SimulationSubject], _ progress: SimulationProgress) throws
+    -> [JSONValue]
+  {
     var reports: [JSONValue] = []
     for subject in subjects {
       let scenarios = try scenarios(of: subject)
@@ -25,13 +36,9 @@ struct FullSimulation {
         console.error("skipped \(error)")
         continue
       }
-      reports.append(try run(scenarios, name: subject.name))
+      reports.append(try run(scenarios, name: subject.name, progress))
     }
-    let isPassed = reports.allSatisfy { $0["passed"] == .bool(true) }
-    if arguments.wantsJSON {
-      console.write(["passed": .bool(isPassed), "scenarios": .array(reports)] as JSONValue)
-    }
-    return isPassed ? ExitStatus.success : ExitStatus.failure
+    return reports
   }
 
   private func scenarios(of subject: SimulationSubject) throws -> [FullScenario] {
@@ -50,9 +57,14 @@ struct FullSimulation {
     }
   }
 
-  private func run(_ scenarios: [FullScenario], name: String) throws -> JSONValue {
+  private func run(_ scenarios: [FullScenario], name: String, _ progress: SimulationProgress) throws
+    -> JSONValue
+  {
+    progress.begin(name)
+    progress.expect(runs: scenarios.count)
     let start = SystemClock.milliseconds
-    let runs = try FullRun.all(scenarios, threads: threads, arguments, console) { run in
+    let runs = try FullRun.all(scenarios, threads: threads, arguments, console, progress: progress)
+    { run in
       if scenarios.count == 1, let text = run.result["text"]?.string { show(text) }
       let skipped = (run.result["verdict"]?["skipped"]?.array ?? []).map {
         "skipped \($0.string ?? "")"
@@ -75,7 +87,9 @@ struct FullSimulation {
       "violations": .number(failed.count),
       "virtualMilliseconds": .number(virtual), "wallMilliseconds": .number(wall),
       "runs": .array(runs.map(json)),
-      "shrunk": try (shrinks ? failed.first : nil).map { .string(try shrink($0, name: name)) }
+      "shrunk": try (shrinks ? failed.first : nil).map {
+        .string(try shrink($0, name: name, progress))
+      }
         ?? .null,
     ]
   }
@@ -88,15 +102,19 @@ struct FullSimulation {
   }
 
   /// Saves a short scenario with the same symptom, and returns its text.
-  private func shrink(_ failure: FullRun, name: String) throws -> String {
+  private func shrink(_ failure: FullRun, name: String, _ progress: SimulationProgress) throws
+    -> String
+  {
     let path = "failure-\(name)-\(failure.scenario.seed).txt"
     // In case shrinking is interrupted. The second attempt reports an error.
     try? Files.save(path, Array(failure.scenario.text.utf8))
     console.error("shrinking \(path); --no-shrink skips this")
+    progress.begin("shrinking \(path)")
     let text = try failure.scenario.shrunk { candidates in
       for start in stride(from: 0, to: candidates.count, by: threads) {
         let runs = try FullRun.all(
-          Array(candidates[start...].prefix(threads)), threads: threads, nil, console)
+          Array(candidates[start...].prefix(threads)), threads: threads, nil, console,
+          progress: progress)
         if let index = runs.firstIndex(where: { $0.symptom == failure.symptom }) {
           return start + index
         }

@@ -16,7 +16,7 @@ extension NightlyCampaign {
         subject in
         NightlyCampaign(name: "\(subject.name), \(text(seeds))") {
           SimulationRuns.run(
-            subject, seeds: seeds, options: Simulation.Options(), threads: threads
+            subject, seeds: seeds, options: Simulation.Options(), threads: threads, progress: $0
           ).failures
         }
       }
@@ -32,9 +32,9 @@ extension NightlyCampaign {
     _ files: [ScenarioFile], threads: Int
   ) -> NightlyCampaign {
     let mutants = MutantCase.all
-    return NightlyCampaign(name: "\(mutants.count) planted cluster-level bugs") {
+    return NightlyCampaign(name: "\(mutants.count) planted cluster-level bugs") { progress in
       let failures = Lock<[Failure]>([])
-      Threads.forEach(mutants.count, threads: threads) { index in
+      progress.forEach(mutants.count, threads: threads) { index in
         guard let failure = failure(of: mutants[index], files) else { return }
         failures.withLock { $0.append(failure) }
       }
@@ -82,9 +82,10 @@ extension NightlyCampaign {
   ) -> NightlyCampaign {
     let detail = seeds.map { ", \(text($0))" } ?? ""
     return NightlyCampaign(name: "finality: \(name), \(validators) validators\(detail)") {
+      progress in
       let report = FinalityRuns.run(
         name, validators: validators, seeds: seeds ?? 1...1, rounds: 3,
-        executor: { Threads.forEach($0, threads: threads, $1) })
+        executor: { progress.forEach($0, threads: threads, $1) })
       guard let report else { preconditionFailure("there is no campaign \(name)") }
       return report.failures.map {
         Failure(

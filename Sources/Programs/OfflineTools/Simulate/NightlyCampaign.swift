@@ -20,7 +20,7 @@ struct NightlyCampaign {
 
   let name: String
   /// Runs the campaign and returns its failures.
-  let run: () -> [Failure]
+  let run: (SimulationProgress) -> [Failure]
 
   /// Runs campaigns sequentially, reports each as it finishes, and returns the exit status.
   static func run(_ campaigns: [NightlyCampaign], on console: Console) throws -> Int32 {
@@ -28,7 +28,10 @@ struct NightlyCampaign {
     var failedCount = 0
     for campaign in campaigns {
       let begin = SystemClock.nanoseconds
-      let failures = campaign.run()
+      let failures = SimulationProgress.reporting(on: console) { progress in
+        progress.begin(campaign.name)
+        return campaign.run(progress)
+      }
       if !failures.isEmpty { failedCount += 1 }
       show(campaign.name, failures, since: begin, on: console)
       try console.checkWritten()

@@ -36,11 +36,13 @@ package enum SimulateFinalityCommand {
     let seeds = try SimulateCommand.seeds(arguments)
     let rounds = try arguments.integer("rounds", in: 1...8, default: 4)
     let threads = try arguments.integer("threads", in: 1...64, default: 2)
-    guard
-      let report = FinalityRuns.run(
+    let report = SimulationProgress.reporting(on: console) { progress in
+      progress.begin(name)
+      return FinalityRuns.run(
         name, validators: validators, seeds: seeds, rounds: rounds,
-        executor: { Threads.forEach($0, threads: threads, $1) })
-    else {
+        executor: { progress.forEach($0, threads: threads, $1) })
+    }
+    guard let report else {
       throw UsageError(
         "'\(name)' is not one of "
           + (FinalityRuns.campaigns + FinalityRuns.scenarios)

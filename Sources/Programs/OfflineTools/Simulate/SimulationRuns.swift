@@ -7,12 +7,14 @@ enum SimulationRuns {
   /// Runs every seed, and returns the results in seed order.
   static func run(
     _ subject: SimulationSubject, seeds: ClosedRange<UInt64>, options: Simulation.Options,
-    threads: Int
+    threads: Int, progress: SimulationProgress = SimulationProgress()
   ) -> SimulationReport {
     let start = SystemClock.nanoseconds
     let verdicts = Lock<[Verdict]>([])
+    progress.expect(runs: seeds.count)
     Threads.forEach(seeds.count, threads: threads) { index in
-      let verdict = subject.run(seed: seeds.lowerBound + UInt64(index), options: options)
+      let seed = seeds.lowerBound + UInt64(index)
+      let verdict = progress.track({ "seed \(seed)" }) { subject.run(seed: seed, options: options) }
       verdicts.withLock { $0.append(verdict) }
     }
     return SimulationReport(
