@@ -23,7 +23,7 @@ extension AccessControl {
     if let session = credentials.session { return refusal(of: session) }
     guard let digest = credentials.keyDigest, backend.agent(forTokenDigest: digest)?.agent != agent
     else { return nil }
-    return APIProblem(.unauthenticated, "the API key was rotated")
+    return APIProblem(.unauthenticated, "the API key was rotated, or its agent was erased")
   }
 
   /// Whether a caller may see the value of a key that belongs to an agent, or to the operator.

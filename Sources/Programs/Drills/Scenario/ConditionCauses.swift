@@ -47,6 +47,6 @@ struct ConditionCauses {
   }
 
   private var hasOutdatedMember: Bool {
-    machines.contains { $0.environment["SWARMORACLE_RULES"] != nil }
+    machines.contains { $0.environment[SimulatedHosts.versionVariable] != nil }
   }
 }

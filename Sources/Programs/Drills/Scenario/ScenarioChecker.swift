@@ -34,6 +34,10 @@ struct ScenarioChecker {
     try checkHealing(&verdict, loadEnd: loadEnd)
     try questions.finish(
       at: members, lastDataLoss: injector.dataLosses.values.max() ?? 0, context.signals)
+    verdict.expectations += try clients.expectations(at: members, dataLosses: injector.dataLosses)
+    if scenario.expectsProgress {
+      verdict.expectations += clients.failoverExpectations(in: injector.phases, until: end)
+    }
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
     log.history = FinalReader(log.history).read(members, of: injector.target)
@@ -43,6 +47,10 @@ struct ScenarioChecker {
     if context.kernel != nil { try checkFigures(&verdict) }
     verdict.expectations += features?.check(at: members) ?? []
     verdict.expectations += lies?.check(injector.events) ?? []
+    verdict.expectations += try SettlementCheck(
+      scenario: scenario, injector: injector, members: members, context: context,
+      checksHealth: scenario.expectsHealth
+    ).run()
     try listConflicts(&verdict)
     checkWorkload(&verdict, log, levels: measure(&verdict, log, until: end))
     checkExpectations(&verdict, log)

@@ -8,7 +8,7 @@ internal import VirtualOS
 /// The machines of a simulated scenario: their faults, and the service manager and operator that
 /// bring a node back after one.
 final class SimulatedHosts {
-  private static let versionVariable = "SWARMORACLE_RULES"
+  static let versionVariable = "SWARMORACLE_RULES"
 
   private let scenario: Scenario
   private let kernel: VirtualKernel
