@@ -101,6 +101,7 @@ PHASES = [
     Phase(1, [
         Stage("wheels", "configs/build-release; Tests/Install/release.sh", SMOKE),
         Stage("whole-nodes", f"{SUITE} whole_nodes", "{} Quick", timeout_minutes=90),
+        Stage("failures", f"{SUITE} failures", "{} Smoke"),
         Stage("scenarios", 'Tests/Campaigns/scenarios.sh "$PROGRAM"'),
         Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
         Stage("benchmarks", 'Tests/Campaigns/benchmarks.sh "$PROGRAM"'),
