@@ -152,6 +152,11 @@ extension QUICTransport {
     if connection.role == .dialler { targets[key]?.dialling = nil }
     cancelRedial(key)
     stopProbes(of: key)
+    // A dial that was lost in an outage would succeed on retransmission, and could replace this
+    // connection while it is in use.
+    if let id = targets[key]?.dialling, let attempt = connections[id], !attempt.hasReceived {
+      end(attempt, .duplicate, closePacket: [])
+    }
     emit(.connected(connection.id, key, connection.address, connection.role))
     let earlyEvents = connection.earlyEvents
     connection.earlyEvents = []
