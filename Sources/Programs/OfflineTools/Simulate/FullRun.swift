@@ -78,7 +78,7 @@ struct FullRun: Sendable {
   /// Runs scenarios on several threads, and returns the results in order.
   static func all(
     _ scenarios: [FullScenario], threads: Int, _ arguments: ArgumentList? = nil, _ console: Console,
-    progress: SimulationProgress = SimulationProgress(),
+    progress: SimulationProgress,
     onResult: @escaping @Sendable (FullRun) -> Void = { _ in }
   ) throws -> [FullRun] {
     let pending = Monitor(Array(scenarios.enumerated())[...])

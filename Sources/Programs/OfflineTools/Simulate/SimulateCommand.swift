@@ -110,7 +110,11 @@ package enum SimulateCommand {
       if case .scenario(let file) = subject, let notice = file.scenario.versionNotice {
         console.error("note: \(notice)")
       }
-      let report = SimulationRuns.run(subject, seeds: seeds, options: options, threads: threads)
+      let report = SimulationProgress.reporting(on: console) { progress in
+        progress.begin(subject.name)
+        return SimulationRuns.run(
+          subject, seeds: seeds, options: options, threads: threads, progress: progress)
+      }
       if let verdict = report.verdicts.first { try saveArtifacts(verdict, arguments) }
       if !arguments.wantsJSON { report.show(on: console) }
       reports.append(report)

@@ -22,8 +22,7 @@ package final class SimulationProgress: Sendable {
 
   private let state = Lock(State())
 
-  /// Creates one that is never printed.
-  init() {}
+  private init() {}
 
   /// Prints the progress while `body` runs. A command that ends within the delay prints none.
   package static func reporting<Value>(

@@ -7,7 +7,7 @@ enum SimulationRuns {
   /// Runs every seed, and returns the results in seed order.
   static func run(
     _ subject: SimulationSubject, seeds: ClosedRange<UInt64>, options: Simulation.Options,
-    threads: Int, progress: SimulationProgress = SimulationProgress()
+    threads: Int, progress: SimulationProgress
   ) -> SimulationReport {
     let start = SystemClock.nanoseconds
     let verdicts = Lock<[Verdict]>([])

@@ -124,12 +124,10 @@ package enum SimulateFailuresCommand {
     }
     for input in inputs { try input.validate() }
     console.error("simulating \(inputs.count) failures")
-    let finished = Lock(0)
-    let runs = try FullRun.all(inputs, threads: threads, nil, console) { run in
-      finished.withLock { count in
-        count += 1
-        console.error("simulated \(run.scenario.name) (\(count) of \(inputs.count))")
-      }
+    let runs = try SimulationProgress.reporting(on: console) { progress in
+      progress.begin("failures")
+      progress.expect(runs: inputs.count)
+      return try FullRun.all(inputs, threads: threads, nil, console, progress: progress)
     }
     return try zip(scenarios, runs).map { try FailureOutcome($0, result: $1.result) }
   }
