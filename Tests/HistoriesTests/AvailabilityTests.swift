@@ -144,6 +144,14 @@ struct AvailabilityTests {
     #expect(ProgressCheck.evaluate([level], quorums: quorums(phases)).isMet == isMet)
   }
 
+  @Test(arguments: [(500, 1_500, false), (1_000, 3_000, true)] as [(UInt64, UInt64, Bool)])
+  func `only an outage excuses a failed call`(start: UInt64, end: UInt64, isMet: Bool) {
+    let level = level([quiet, phase("kill", 2_000)]) { _, call in call < 2_000 ? call + 5 : nil }
+    let call = WriteAttempt(
+      tier: .final, call: ms(start), returned: ms(end), outcome: .refused, node: 0)
+    #expect(ProgressCheck.evaluate(calls: [call], [level]).isMet == isMet)
+  }
+
   @Test func `the verdict has each phase as text and as JSON`() throws {
     let phases = [quiet, phase("kill 1,2", 2_000, stopped: [0, 1])]
     let level = level(phases) { _, call in call < 2_000 ? call + 20 : nil }

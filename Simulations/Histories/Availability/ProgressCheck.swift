@@ -36,6 +36,27 @@ package enum ProgressCheck {
     return .init(text, actual: "within \(Milliseconds.brief(longest))", isMet: true)
   }
 
+  /// Checks that no call of an agent has failed while some node served its level throughout. Calls
+  /// without a node were not given the time to succeed.
+  package static func evaluate(calls: [WriteAttempt], _ levels: [LevelProbes])
+    -> ControlVerdict.Expectation
+  {
+    let failed = calls.filter { call in
+      guard call.node != nil, call.outcome != .acknowledged, let returned = call.returned,
+        let level = levels.first(where: { $0.tier == call.tier })
+      else { return false }
+      let during = level.cluster.filter { $0.end >= call.call && $0.start <= returned }
+      return !during.isEmpty && during.allSatisfy { $0.status != .unserved }
+    }
+    let first = failed.first.map { call in
+      let since = Milliseconds.brief(call.call - min(call.call, levels[0].phases[0].start))
+      return "\(failed.count) calls failed, the first at \(call.tier.rawValue) from \(since)"
+    }
+    return .init(
+      "agents succeed while some node serves their level", actual: first ?? "as expected",
+      isMet: failed.isEmpty)
+  }
+
   private static func bound(in phase: FaultPhase, _ quorums: Quorums) -> UInt64 {
     let needsRelay = quorums.groups.reduce(0) { $0 + $1.count } > Set(quorums.groups.joined()).count
     return failoverNanoseconds + delayCount * phase.delayMax + (needsRelay ? relayNanoseconds : 0)

@@ -360,13 +360,11 @@ final class FaultInjector {
 
   /// Performs and records a fault or an operator's request. Records nothing if `effect` throws.
   func inject(_ fault: Fault, at node: Int?, _ effect: () throws -> Void) rethrows {
-    let event = Event(
-      at: SystemClock.nanoseconds, label: ScenarioPlan.label(of: fault, at: node), node: node,
-      isDisruptive: fault.isDisruptive)
-    try changePhase(event.label, isDisruptive: event.isDisruptive, effect)
-    events.append(event)
+    let label = ScenarioPlan.label(of: fault, at: node)
+    let start = try changePhase(label, isDisruptive: fault.isDisruptive, effect)
+    events.append(Event(at: start, label: label, node: node, isDisruptive: fault.isDisruptive))
     changeCount += 1
-    if !event.isDisruptive { healedAt = SystemClock.nanoseconds }
+    if !fault.isDisruptive { healedAt = SystemClock.nanoseconds }
   }
 
   /// Performs and records the end of a fault.
@@ -376,17 +374,20 @@ final class FaultInjector {
     healedAt = SystemClock.nanoseconds
   }
 
+  /// Makes a change, and returns the time at which it began.
+  @discardableResult
   private func changePhase(_ label: String, isDisruptive: Bool, _ effect: () throws -> Void)
-    rethrows
+    rethrows -> UInt64
   {
     // A request that the change fails must fall into the new phase.
     let start = SystemClock.nanoseconds
     try effect()
-    guard phaseLog != nil, !arePhasesOver else { return }
+    guard phaseLog != nil, !arePhasesOver else { return start }
     var phase = currentPhase(label, from: start)
     phase.isDisruptive = isDisruptive
     phaseLog?.add(phase)
     onChange()
+    return start
   }
 
   private func currentPhase(_ label: String, from start: UInt64) -> FaultPhase {

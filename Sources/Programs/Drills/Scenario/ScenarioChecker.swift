@@ -193,6 +193,7 @@ struct ScenarioChecker {
       let recovering = Set(injector.dataLosses.keys)
       verdict.expectations.append(
         ProgressCheck.evaluate(levels, quorums: quorums(excluding: recovering)))
+      verdict.expectations.append(ProgressCheck.evaluate(calls: log.attempts, levels))
     }
     return levels
   }

@@ -24,8 +24,8 @@ struct SettlementCheck {
   private static let detailsMax = 4
   private static let retryMilliseconds = 500
   private static let requestPolicy = RetryPolicy.probe(milliseconds: 5_000)
-  /// The fields that describe the responding node or the time of its response.
-  private static let localFields: Set = ["eventsAfter", "asOf", "staleMilliseconds"]
+  /// The fields that describe the responding node or the time of its response, as a cursor does.
+  private static let localFields: Set = ["eventsAfter", "asOf", "staleMilliseconds", "next"]
   /// The fields of a member that a node learns from that member and not from the Raft log. They are
   /// missing for one that was removed before they met, and names need protocol version 7.
   private static let gossipedFields: Set = [

@@ -64,6 +64,8 @@ struct FullRun: Sendable {
   }
 
   var failures: [String] { result["failures"]?.array?.compactMap(\.string) ?? [] }
+  /// A sentence for each time that no node served a level.
+  var outages: [String] { result["verdict"]?["unavailable"]?.array?.compactMap(\.string) ?? [] }
   var virtualMilliseconds: Int64 { result["virtualMilliseconds"]?.integer ?? 0 }
 
   /// The first failure without its numbers and details; `nil` if the run passed.

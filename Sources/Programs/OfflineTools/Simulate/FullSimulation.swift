@@ -72,14 +72,17 @@ struct FullSimulation {
       let audit = run.result["audit"]?.string.map { ", audit \($0)" } ?? ""
       show(
         (["seed \(run.scenario.seed): \(run.failures.isEmpty ? "passed" : "failed")\(audit)"]
-          + run.failures + skipped).joined(separator: "\n  "))
+          + run.failures + (scenarios.count == 1 ? [] : run.outages.prefix(2)) + skipped).joined(
+            separator: "\n  "))
     }
     let wall = Int64(max(1, SystemClock.milliseconds - start))
     let virtual = runs.map(\.virtualMilliseconds).reduce(0, +)
     let failed = runs.filter { !$0.failures.isEmpty }
+    let outageCount = runs.count { !$0.outages.isEmpty }
+    let outages = outageCount == 0 ? "" : ", \(outageCount) had an unavailable level"
     show(
       (failed.isEmpty ? console.colored("PASS", .green) : console.colored("FAIL", .red))
-        + " \(name): \(failed.count) of \(runs.count) seeds failed; "
+        + " \(name): \(failed.count) of \(runs.count) seeds failed\(outages); "
         + "\(virtual / 1_000) virtual seconds in \(wall / 1_000).\(wall / 100 % 10) s")
     let shrinks = !["no-shrink", "trace"].contains(where: arguments.has)
     return [
