@@ -112,31 +112,19 @@ struct ScenarioChecker {
     return write.call > lastDataLoss
   }
 
-  /// Returns the acknowledged writes that some node lacks. Nodes are queried in parallel.
+  /// Returns the acknowledged writes that some node lacks.
   private func missing(_ writes: [ScenarioLog.LaneWrite]) throws -> [String] {
     context.console.error("looking for \(writes.count) acknowledged writes on every node")
     let isPruned = context.kernel != nil && scenario.pruning != nil
-    let losses = injector.dataLosses
-    return try Threads.map(members) { [target = injector.target] node in
-      // A node has no proofs from before its snapshot. Its rows equal those of the others.
-      let hasHistory = !isPruned && losses[node] == nil && !target.joiners.contains(node)
-      // Retry when a node reports overload.
-      let client = target.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
-      var missing: [String] = []
-      for write in writes {
-        // An operation id alone could have been reused after a loss.
-        let proofs = hasHistory ? write.operations.map { ("/v1/operations/\($0)/proof", "{") } : []
-        for (path, text) in proofs + (write.read.map { [$0] } ?? []) {
-          do {
-            if try client.text(path).contains(text) { continue }
-          } catch let refusal as APIRefusal where refusal.status == 404 {}
-          missing.append(
-            "node \(node + 1) is missing \(write.operations[0]), acknowledged at "
-              + "\(write.tier.rawValue), in \(path)")
-        }
-      }
-      return missing
-    }.flatMap(\.self)
+    let target = injector.target
+    // A node has no proofs from before its snapshot. Its rows equal those of the others.
+    let provers = members.filter {
+      !isPruned && injector.dataLosses[$0] == nil && !target.joiners.contains($0)
+    }
+    let missing = try target.missing(writes, at: members, provers: Set(provers))
+    return zip(members, missing).flatMap { node, writes in
+      writes.map { "node \(node + 1) is missing \($0)" }
+    }
   }
 
   private func listConflicts(_ verdict: inout ControlVerdict) throws {

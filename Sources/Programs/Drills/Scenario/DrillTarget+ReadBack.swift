@@ -1,0 +1,30 @@
+internal import Histories
+internal import Platform
+internal import ProgramKit
+
+extension DrillTarget {
+  /// Returns, for each of `nodes`, the acknowledged writes that it lacks. Nodes are queried in
+  /// parallel, and those in `provers` must also prove every operation.
+  func missing(_ writes: [ScenarioLog.LaneWrite], at nodes: [Int], provers: Set<Int> = []) throws
+    -> [[String]]
+  {
+    try Threads.map(nodes) { node in
+      // Retry when a node reports overload.
+      let client = self.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
+      var missing: [String] = []
+      for write in writes {
+        // An operation id alone could have been reused after a loss.
+        let proofs =
+          provers.contains(node) ? write.operations.map { ("/v1/operations/\($0)/proof", "{") } : []
+        for (path, text) in proofs + (write.read.map { [$0] } ?? []) {
+          do {
+            if try client.text(path).contains(text) { continue }
+          } catch let refusal as APIRefusal where refusal.status == 404 {}
+          missing.append(
+            "\(write.operations[0]), acknowledged at \(write.tier.rawValue), in \(path)")
+        }
+      }
+      return missing
+    }
+  }
+}
