@@ -8,17 +8,21 @@ extension DrillTarget {
   func missing(_ writes: [ScenarioLog.LaneWrite], at nodes: [Int], provers: Set<Int> = []) throws
     -> [[String]]
   {
-    try Threads.map(nodes) { node in
+    // Writes that are read at the same path share one response.
+    let writes = writes.sorted { ($0.read?.path ?? "") < ($1.read?.path ?? "") }
+    return try Threads.map(nodes) { node in
       // Retry when a node reports overload.
       let client = self.client(node, .untilConfirmed(attemptTimeoutMilliseconds: 5_000))
       var missing: [String] = []
+      var last = (path: "", response: "")
       for write in writes {
         // An operation id alone could have been reused after a loss.
         let proofs =
           provers.contains(node) ? write.operations.map { ("/v1/operations/\($0)/proof", "{") } : []
         for (path, text) in proofs + (write.read.map { [$0] } ?? []) {
           do {
-            if try client.text(path).contains(text) { continue }
+            if path != last.path { last = (path, try client.text(path)) }
+            if last.response.contains(text) { continue }
           } catch let refusal as APIRefusal where refusal.status == 404 {}
           missing.append(
             "\(write.operations[0]), acknowledged at \(write.tier.rawValue), in \(path)")
