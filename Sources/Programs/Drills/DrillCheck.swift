@@ -1,8 +1,7 @@
-internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// Convergence and read-back checks on a drill's nodes.
+/// The check that a drill's nodes have converged.
 struct DrillCheck {
   /// The timeout for the nodes to converge.
   static let timeoutMilliseconds = 60_000
@@ -23,24 +22,6 @@ struct DrillCheck {
       }
       guard SystemClock.milliseconds < deadline else { return nil }
       SystemClock.pause(milliseconds: 10)
-    }
-  }
-
-  /// The ids of all questions that a node lists.
-  static func questions(_ reader: APIClient) throws -> Set<String> {
-    var ids: Set<String> = []
-    try reader.forEachPage(of: "questions", at: "/v1/questions") { page in
-      ids.formUnion(page.compactMap { $0["id"]?.string })
-      return true
-    }
-    return ids
-  }
-
-  /// Returns, for each node, the number of acknowledged questions that it does not list.
-  func missing(questions: [String]) throws -> [Int] {
-    try Threads.map(endpoints) { endpoint in
-      let ids = try DrillCheck.questions(APIClient(endpoints: [endpoint]))
-      return questions.count { !ids.contains($0) }
     }
   }
 }

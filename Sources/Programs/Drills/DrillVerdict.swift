@@ -1,5 +1,7 @@
+internal import Histories
 internal import JSONText
 internal import ProgramKit
+internal import ScenarioLanguage
 
 /// The result of a drill: violated guarantees and metrics, each in report order.
 struct DrillVerdict {
@@ -31,15 +33,32 @@ struct DrillVerdict {
   /// Records the acknowledged writes that each node lacks.
   mutating func require(noneMissing missing: [[String]]) {
     for (node, writes) in zip(1..., missing) where !writes.isEmpty {
-      let examples = writes.prefix(5).joined(separator: ", ")
+      let examples = writes.prefix(5).joined(separator: "; ")
       failures.append("node \(node) is missing \(writes.count) acknowledged writes: \(examples)")
     }
   }
 
-  /// Records abandoned writes, and responses that no fault explains.
-  mutating func require(noneAbandoned count: Int = 0, noneUnexpected responses: [String]) {
-    require(count == 0, else: "\(count) writes were never decided")
-    failures += responses.map { "unexpected response: \($0)" }
+  /// Waits until the nodes have settled, and records a failure if they do not, or one has halted.
+  /// Returns the state of finality that they share, if any.
+  @discardableResult
+  mutating func requireSettlement(of cluster: LocalCluster, _ context: DrillContext) throws
+    -> FinalityView?
+  {
+    let injector = try FaultInjector(cluster, network: nil, seed: 1)
+    let expectations = try SettlementCheck(
+      scenario: Scenario(name: "built-in drill"), injector: injector, members: injector.running,
+      context: context, checksHealth: false
+    ).run()
+    let unmet = expectations.filter { !$0.isMet }
+    failures += unmet.map { "expected that \($0.text), but \($0.actual)" }
+    // A single node is not compared with anything, and may still be executing.
+    let timeout = unmet.isEmpty ? DrillCheck.timeoutMilliseconds : 0
+    let views =
+      FinalitySettlement.wait(cluster.endpoints, timeoutMilliseconds: timeout)?.views ?? []
+    require(!views.isEmpty, else: "the nodes did not execute the same blocks to the same root")
+    require(
+      !views.contains(where: \.isHalted), else: "a node halted after detecting a contradiction")
+    return views.first
   }
 
   /// Stops the nodes, verifies their directories, and records the result.

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Histories
 internal import Platform
 package import ProgramKit
 
@@ -26,7 +27,7 @@ package struct FinalityDrill: Drill {
       "drill finality --nodes 7 --json verdict.json": "seven nodes; finality stops with three down",
     ])
 
-  /// A killed node, the longest gap between final writes until it caught up, and the time from its
+  /// A killed node, the longest wait for a final write until it caught up, and the time from its
   /// restart until it reached the height that the others had then.
   private typealias Kill = (node: Int, gapMilliseconds: Int, catchUpMilliseconds: Int)
 
@@ -59,14 +60,15 @@ package struct FinalityDrill: Drill {
   }
 
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
-    let writers = try FinalWriters(clients, cluster.endpoints)
-    defer { writers.threads.stop() }
+    let load = try DrillLoad(agents: clients, cluster)
+    defer { load.threads.stop() }
+    load.startAskers(clients)
     let (validators, victims) = Self.victims(of: nodes)
-    try waitForFinal(sentAfter: SystemClock.milliseconds, writers, context)
+    try waitForFinal(sentAfter: SystemClock.nanoseconds, load, context)
     context.console.error(
       "\(validators.count) validators are producing blocks; killing one at a time")
-    let kills = try validators.map { try killAndRestart($0, &cluster, writers, context) }
-    let stall = try stopAndResume(victims, &cluster, writers, context)
+    let kills = try validators.map { try killAndRestart($0, &cluster, load, context) }
+    let stall = try stopAndResume(victims, &cluster, load, context)
     let gap = kills.map(\.gapMilliseconds).max() ?? 0
     var verdict = DrillVerdict()
     verdict.require(
@@ -80,16 +82,16 @@ package struct FinalityDrill: Drill {
     verdict.add("nodes", .number(nodes))
     verdict.add("clients", .number(clients))
     verdict.addTable("kills", kills, Self.columns)
-    writers.finish(&verdict)
-    verdict.add("retriedRequests", .number(writers.ledger.value.retryCount), "retried requests")
-    verdict.add("unknownOutcomes", .number(writers.ledger.value.unknownCount), "unknown outcomes")
+    load.finish(&verdict)
+    verdict.add("retriedRequests", .number(load.tally(.final).retryCount), "retried requests")
+    verdict.add("unknownOutcomes", .number(load.tally(.final).unknownCount), "unknown outcomes")
     verdict.add("longestGapMilliseconds", .number(gap), "longest gap with one node down, ms")
     let names = victims.map { "\($0)" }.joined(separator: ", ")
     verdict.add(
       "stoppedMilliseconds", .number(stall.length), "finality stalled without nodes \(names), ms")
     verdict.add("confirmedWhileStopped", .faults(stall.acknowledged), "acknowledged meanwhile")
     verdict.add("resumedMilliseconds", .number(stall.resumed), "finality resumed after restart, ms")
-    try writers.verify(&verdict, cluster, context, timeout: Self.timeoutMilliseconds)
+    try load.verify(&verdict, cluster, context)
     return verdict
   }
 
@@ -98,54 +100,63 @@ package struct FinalityDrill: Drill {
   /// Kills one node, checks that writes become final without it, restarts it, and waits until it
   /// has caught up.
   private func killAndRestart(
-    _ index: Int, _ cluster: inout LocalCluster, _ writers: FinalWriters, _ context: DrillContext
+    _ index: Int, _ cluster: inout LocalCluster, _ load: DrillLoad, _ context: DrillContext
   ) throws -> Kill {
-    writers.ledger.update {
-      ($0.lastMilliseconds, $0.longestGapMilliseconds) = (SystemClock.milliseconds, 0)
+    var catchUpMilliseconds = 0
+    let levels = try load.probing { probeNow in
+      try cluster.kill(index)
+      let killedAt = SystemClock.nanoseconds
+      probeNow()
+      try hold(context)
+      try waitForFinal(sentAfter: killedAt, load, context)
+      let other = try cluster.node(index == 1 ? 2 : 1).api
+      let target = height(other) ?? 0
+      let restartedAt = SystemClock.milliseconds
+      try cluster.start([index])
+      let api = try cluster.node(index).api
+      try context.signals.wait(
+        for: "node \(index) to execute height \(target)", milliseconds: Self.timeoutMilliseconds
+      ) {
+        height(api).map { $0 >= target } ?? false
+      }
+      catchUpMilliseconds = SystemClock.milliseconds - restartedAt
+      try waitForFinal(sentAfter: SystemClock.nanoseconds, load, context)
     }
-    try cluster.kill(index)
-    let killedAt = SystemClock.milliseconds
-    try hold(context)
-    try waitForFinal(sentAfter: killedAt, writers, context)
-    let other = try cluster.node(index == 1 ? 2 : 1).api
-    let target = height(other) ?? 0
-    let restartedAt = SystemClock.milliseconds
-    try cluster.start([index])
-    let api = try cluster.node(index).api
-    try context.signals.wait(
-      for: "node \(index) to execute height \(target)",
-      milliseconds: Self.timeoutMilliseconds
-    ) {
-      height(api).map { $0 >= target } ?? false
-    }
-    let caughtUpAt = SystemClock.milliseconds
-    try waitForFinal(sentAfter: caughtUpAt, writers, context)
-    let gap = writers.ledger.read { $0.longestGapMilliseconds }
+    let gap = levels(.final).longestGapMilliseconds
     context.console.error("node \(index) was down; the longest gap was \(gap) ms")
-    return (index, gap, caughtUpAt - restartedAt)
+    return (index, gap, catchUpMilliseconds)
   }
 
   /// Kills enough validators to lose the quorum, checks that nothing becomes final, and restarts
   /// one.
   private func stopAndResume(
-    _ victims: [Int], _ cluster: inout LocalCluster, _ writers: FinalWriters,
-    _ context: DrillContext
+    _ victims: [Int], _ cluster: inout LocalCluster, _ load: DrillLoad, _ context: DrillContext
   ) throws -> (length: Int, acknowledged: Int, resumed: Int) {
-    for victim in victims { try cluster.kill(victim) }
-    let killedAt = SystemClock.milliseconds
-    context.console.error("nodes \(victims) are down: nothing may become final")
-    try hold(context)
-    // Counted before any restart, so these writes became final without a quorum.
-    let acknowledged = writers.ledger.value.acknowledged.count { $0.sentMilliseconds > killedAt }
-    let restartedAt = SystemClock.milliseconds
-    try cluster.start(victims.prefix(1))
-    try waitForFinal(sentAfter: restartedAt, writers, context)
-    let resumed = SystemClock.milliseconds - restartedAt
+    var stall: Range<UInt64> = 0..<0
+    let levels = try load.probing { probeNow in
+      for victim in victims { try cluster.kill(victim) }
+      let killedAt = SystemClock.nanoseconds
+      probeNow()
+      context.console.error("nodes \(victims) are down: nothing may become final")
+      try hold(context)
+      stall = killedAt..<SystemClock.nanoseconds
+      probeNow()
+      try cluster.start(victims.prefix(1))
+      try waitForFinal(sentAfter: stall.upperBound, load, context)
+    }
+    let level = levels(.final)
+    // These began and ended before any restart, so they became final without a quorum.
+    let acknowledged = level.nodes.joined().count { sample in
+      guard let latency = sample.latency else { return false }
+      return stall.contains(sample.start) && stall.contains(sample.start + latency)
+    }
+    let recovery = level.recovery(from: stall.upperBound) ?? level.end - stall.upperBound
+    let resumed = Int(recovery / 1_000_000)
     context.console.error("finality resumed \(resumed) ms after one was restarted")
     try cluster.start(victims.dropFirst())
     try cluster.waitUntilReady(cluster.indices, withQuorum: true)
-    try waitForFinal(sentAfter: SystemClock.milliseconds, writers, context)
-    return (restartedAt - killedAt, acknowledged, resumed)
+    try waitForFinal(sentAfter: SystemClock.nanoseconds, load, context)
+    return (stall.count / 1_000_000, acknowledged, resumed)
   }
 
   // MARK: Waiting
@@ -155,13 +166,13 @@ package struct FinalityDrill: Drill {
     _ = try context.signals.wait(milliseconds: downMilliseconds) { false }
   }
 
-  /// Waits until a write sent after `time` is final.
-  private func waitForFinal(sentAfter time: Int, _ writers: FinalWriters, _ context: DrillContext)
+  /// Waits until a write sent after an instant of `SystemClock.nanoseconds` is final.
+  private func waitForFinal(sentAfter instant: UInt64, _ load: DrillLoad, _ context: DrillContext)
     throws
   {
     try context.signals.wait(
       for: "a write to become final", milliseconds: Self.timeoutMilliseconds
-    ) { writers.ledger.read { $0.lastSentMilliseconds > time } }
+    ) { !load.acknowledgedCalls(since: instant).isEmpty }
   }
 
   /// Returns a node's executed height, or `nil` if it does not respond.

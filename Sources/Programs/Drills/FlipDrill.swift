@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Histories
 internal import LaneStorage
 internal import Platform
 internal import Primitives
@@ -37,6 +38,7 @@ struct FlipDrill: Drill {
     let offset: Int
     let old: UInt8
     let new: UInt8
+    let atMilliseconds: Int
     /// The time until the node recorded the corruption.
     var detectedMilliseconds: Int?
     /// The time until the node served again, with repaired databases.
@@ -100,29 +102,37 @@ struct FlipDrill: Drill {
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     context.console.error("\(nodes) nodes are ready in \(context.directory)")
     let writers = try AnswerWriters(
-      answers: answers, clients: clients, milliseconds: seconds * 1_000,
-      endpoints: cluster.endpoints)
-    defer { writers.threads.stop() }
+      answers: answers, clients: clients, milliseconds: seconds * 1_000, cluster)
+    let load = writers.load
+    defer { load.threads.stop() }
     var random = Xoshiro256(seed: seed, purpose: "drill flip-byte")
     let answersPerFile = answers / Self.files.count / clients * clients
-    let flips = try Self.files.enumerated().map { index, file in
-      let numbers =
-        index
-        * answersPerFile..<(index == Self.files.count - 1 ? answers : (index + 1) * answersPerFile)
-      writers.start(numbers)
-      // Halfway through this load, there are rows to corrupt and writes in flight.
-      _ = try context.signals.wait(milliseconds: .max) {
-        writers.acknowledged >= numbers.lowerBound + numbers.count / 2 || !writers.isBusy
+    var flips: [Flip] = []
+    var gapMilliseconds = 0
+    for (index, file) in Self.files.enumerated() {
+      let end = index == Self.files.count - 1 ? answers : (index + 1) * answersPerFile
+      let numbers = index * answersPerFile..<end
+      let levels = try load.probing { _ in
+        writers.start(numbers)
+        // Halfway through this load, there are rows to corrupt and writes in flight.
+        _ = try context.signals.wait(milliseconds: .max) {
+          writers.acknowledged >= numbers.lowerBound + numbers.count / 2 || !writers.isBusy
+        }
+        flips.append(try flip(file, of: 1 + random.next(below: nodes), cluster, context))
+        _ = try context.signals.wait(milliseconds: .max) { !writers.isBusy }
       }
-      let flip = try flip(file, of: 1 + random.next(below: nodes), cluster, writers, context)
-      writers.threads.join()
-      return flip
+      load.threads.join()
+      gapMilliseconds = max(gapMilliseconds, levels(.quorum).longestGapMilliseconds)
+      guard flips[index].servingMilliseconds != nil else { continue }
+      let convergence = DrillCheck(endpoints: cluster.endpoints)
+        .waitUntilEqual(milliseconds: Self.convergenceMillisecondsMax)
+      let flippedAt = flips[index].atMilliseconds
+      flips[index].convergedMilliseconds = convergence.map { $0.atMilliseconds - flippedAt }
     }
-    _ = DrillCheck(endpoints: cluster.endpoints)
-      .waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
-    let (quorum, missing) = (writers.quorum.value, try writers.missing())
     var verdict = DrillVerdict()
     verdict.failures = flips.flatMap(\.failures)
+    try verdict.requireSettlement(of: cluster, context)
+    let missing = try load.missing()
     verdict.require(noneMissing: missing)
     for node in cluster.file.nodes {
       let count = try RepairLog(directory: Files.resolve("data/main", in: node.dir)).history().count
@@ -131,13 +141,12 @@ struct FlipDrill: Drill {
         count == flipCount,
         else: "node \(node.index) was repaired \(count) times for \(flipCount) flips")
     }
-    verdict.require(
-      noneAbandoned: quorum.abandonedCount, noneUnexpected: Array(writers.unexpected.prefix(5)))
+    load.checkResponses(&verdict)
     verdict.failures += try DrillShutdown(stopping: cluster).failures(nodes: nodes)
     verdict.addTable("flips", flips, Self.columns)
     verdict.add("acknowledged", .number(writers.acknowledged), "# writes acknowledged meanwhile, ")
     verdict.add(
-      "longestGapMilliseconds", .number(quorum.longestGapMilliseconds), "longest pause # ms; ")
+      "longestGapMilliseconds", .number(gapMilliseconds), "longest pause # ms; ")
     verdict.add("lost", .number(Set(missing.joined()).count), "lost: #\n")
     return verdict
   }
@@ -146,10 +155,9 @@ struct FlipDrill: Drill {
     verdict.table.text(console) + verdict.metrics.prose(of: ()) + verdict.conclusion(console)
   }
 
-  /// Flips a byte, and waits for detection, repair and convergence.
+  /// Flips a byte, and waits for detection and repair.
   private func flip(
-    _ file: DatabaseFile, of victim: Int, _ cluster: LocalCluster, _ writers: AnswerWriters,
-    _ context: DrillContext
+    _ file: DatabaseFile, of victim: Int, _ cluster: LocalCluster, _ context: DrillContext
   ) throws -> Flip {
     let signals = context.signals
     let console = context.console
@@ -162,7 +170,9 @@ struct FlipDrill: Drill {
     let target = try FlipTarget(file, in: directory)
     let start = SystemClock.milliseconds
     let (old, new) = try target.flip(in: directory)
-    var flip = Flip(file: file.name, node: victim, offset: target.offset, old: old, new: new)
+    var flip = Flip(
+      file: file.name, node: victim, offset: target.offset, old: old, new: new,
+      atMilliseconds: start)
     console.error("flipped byte \(target.offset) of \(file.name) of node \(victim)")
     // Reading can fail while the repair log is being replaced; the next poll retries.
     let isDetected = try signals.wait(milliseconds: timeout) {
@@ -179,11 +189,6 @@ struct FlipDrill: Drill {
     try cluster.waitUntilReady([victim], withQuorum: true)
     flip.servingMilliseconds = SystemClock.milliseconds - start
     console.error("the node is serving again after \(SystemClock.milliseconds - start) ms")
-    _ = try signals.wait(milliseconds: .max) { !writers.isBusy }
-    let check = DrillCheck(endpoints: cluster.endpoints)
-    flip.convergedMilliseconds = check.waitUntilEqual(milliseconds: timeout).map {
-      $0.atMilliseconds - start
-    }
     return flip
   }
 }

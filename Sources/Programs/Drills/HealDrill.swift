@@ -37,9 +37,9 @@ struct HealDrill: Drill {
     /// The node that was killed, from 1.
     let victim: Int
     /// The time until all nodes had the same view and every node's data; `nil` for never.
-    var convergedMilliseconds: Int?
+    let convergedMilliseconds: Int?
     /// The time until a new write was final through every node; `nil` for never.
-    var finalMilliseconds: Int?
+    let finalMilliseconds: Int?
 
     /// Whether the cluster both converged and finalized new writes.
     var hasRecovered: Bool { convergedMilliseconds != nil && finalMilliseconds != nil }
@@ -89,20 +89,17 @@ struct HealDrill: Drill {
 
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     let injector = try FaultInjector(cluster, network: nil, seed: 1)
-    var load = Scenario(name: "heal-storm")
-    (load.clients.count, load.commands.count) = (clients, clients)
-    let otherClients = try ScenarioClients(load, injector.target, seed: 1)
-    let writers = try FinalWriters(clients * nodes, cluster.endpoints, arePinned: true)
-    let threads = writers.threads
+    let load = try DrillLoad(agents: clients, commandClients: clients, cluster)
+    let threads = load.threads
     defer { threads.stop() }
-    otherClients.start(in: threads)
+    load.startAskers(clients * nodes)
+    load.clients.start(in: threads)
     for _ in 0..<busyThreads { threads.start { while !threads.isCancelled {} } }
     context.console.error("\(nodes) nodes and \(busyThreads) busy threads share the CPUs")
     var rounds: [Round] = []
     var longestTurn = 0
     for number in 0..<roundCount where rounds.allSatisfy(\.hasRecovered) {
-      let victim = try injectFaults(number, &longestTurn, injector, context.signals)
-      rounds.append(try recover(number, victim, injector, writers, context.signals))
+      rounds.append(try runRound(number, &longestTurn, injector, load, context.signals))
       context.console.error(rounds[number].text)
     }
     for node in 0..<nodes { updateMaximum(&longestTurn, from: node, injector) }
@@ -111,12 +108,10 @@ struct HealDrill: Drill {
     verdict.add(
       "longestTurnMicroseconds", ReportValue(.number(longestTurn), "\(longestTurn / 1_000)"),
       "longest event loop iteration, ms")
-    writers.finish(&verdict)
-    let log = otherClients.log.value
-    let count = log.attempts.count { $0.outcome == .acknowledged }
+    load.finish(&verdict)
+    let count = load.acknowledgedCalls(since: 0).count { $0.tier != .final }
     verdict.add("confirmedAtOtherLevels", .number(count), "acknowledged at other levels")
-    verdict.require(noneUnexpected: Array(log.unexpected.prefix(10)))
-    try writers.verify(&verdict, injector.cluster, context, timeout: Self.timeoutMilliseconds)
+    try load.verify(&verdict, injector.cluster, context)
     return verdict
   }
 
@@ -135,6 +130,34 @@ struct HealDrill: Drill {
     verdict.add(
       "worstLevelMilliseconds", worst(\.convergedMilliseconds), "worst time to converge, ms")
     verdict.add("worstFinalMilliseconds", worst(\.finalMilliseconds), "worst time to finality, ms")
+  }
+
+  /// Injects one round's faults, restarts the killed node, and measures the recovery.
+  private func runRound(
+    _ index: Int, _ longestTurn: inout Int, _ injector: FaultInjector, _ load: DrillLoad,
+    _ signals: SignalWaiter
+  ) throws -> Round {
+    var victim = 0
+    var restartedAt: UInt64 = 0
+    var convergence: UInt64?
+    let levels = try load.probing { probeNow in
+      victim = try injectFaults(index, &longestTurn, injector, signals)
+      restartedAt = SystemClock.nanoseconds
+      probeNow()
+      try injector.start(victim)
+      convergence = try waitForRecovery(since: restartedAt, injector, load, signals)
+    }
+    let waits = levels(.final).nodes.compactMap { samples -> UInt64? in
+      guard let next = samples.first(where: { $0.start >= restartedAt }), next.isClosed else {
+        return nil
+      }
+      return next.end - restartedAt
+    }
+    let finality = waits.count == nodes ? waits.max() : nil
+    return Round(
+      number: index + 1, victim: victim + 1,
+      convergedMilliseconds: convergence.map { Int($0 / 1_000_000) },
+      finalMilliseconds: finality.map { Int($0 / 1_000_000) })
   }
 
   // MARK: Faults
@@ -180,39 +203,22 @@ struct HealDrill: Drill {
 
   // MARK: Recovery
 
-  /// Restarts the killed node, and measures the time until all nodes converge and writes through
-  /// each are final.
-  private func recover(
-    _ index: Int, _ victim: Int, _ injector: FaultInjector, _ writers: FinalWriters,
-    _ signals: SignalWaiter
-  ) throws -> Round {
-    var round = Round(number: index + 1, victim: victim + 1)
-    let start = SystemClock.milliseconds
-    try injector.start(victim)
+  /// Waits until all nodes have converged and each has finalized a write sent since `start`.
+  /// Returns the nanoseconds until they converged; `nil` for never.
+  private func waitForRecovery(
+    since start: UInt64, _ injector: FaultInjector, _ load: DrillLoad, _ signals: SignalWaiter
+  ) throws -> UInt64? {
     var check = ConvergenceCheck(injector)
+    var convergence: UInt64?
     _ = try signals.wait(milliseconds: Self.timeoutMilliseconds) {
-      if round.convergedMilliseconds == nil, check.hasConverged() {
-        round.convergedMilliseconds = SystemClock.milliseconds - start
-      }
-      round.finalMilliseconds = finalMilliseconds(after: start, writers.ledger.value)
+      if convergence == nil, check.hasConverged() { convergence = SystemClock.nanoseconds - start }
+      let finalCalls = load.acknowledgedCalls(since: start).filter { $0.tier == .final }
+      let hasRecovered = convergence != nil && Set(finalCalls.compactMap(\.node)).count == nodes
       // Polling adds load to the nodes.
-      if !round.hasRecovered { try signals.pause(milliseconds: 20) }
-      return round.hasRecovered
+      if !hasRecovered { try signals.pause(milliseconds: 20) }
+      return hasRecovered
     }
-    return round
-  }
-
-  /// Returns the time from `time` until every node had finalized a write sent after it; `nil` if
-  /// one has not yet.
-  private func finalMilliseconds(after time: Int, _ ledger: WriteLedger) -> Int? {
-    var delays = [Int?](repeating: nil, count: nodes)
-    for write in ledger.acknowledged.reversed() {
-      if write.atMilliseconds < time { break }
-      guard write.sentMilliseconds >= time else { continue }
-      delays[write.client % nodes] = write.atMilliseconds - time
-    }
-    let times = delays.compactMap(\.self)
-    return times.count == nodes ? times.max() : nil
+    return convergence
   }
 
   /// Raises the maximum to a node's longest event loop iteration, a metric that is lost when the

@@ -59,8 +59,9 @@ struct HistoryDrill: Drill {
 
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     let probes = cluster.probes()
-    let writers = try FinalWriters(clients, cluster.endpoints)
-    defer { writers.threads.stop() }
+    let load = try DrillLoad(agents: clients, cluster)
+    defer { load.threads.stop() }
+    load.startAskers(clients)
     context.console.error("\(nodes) nodes retain \(historySeconds) s of history")
     var counts: [BundleCounts] = []
     try context.signals.wait(
@@ -75,13 +76,13 @@ struct HistoryDrill: Drill {
     let (downtime, rejoinTime) = try killAndRejoin(nodes, probes, &cluster, context)
     var verdict = DrillVerdict()
     verdict.addTable("nodes", counts, Self.columns)
-    writers.finish(&verdict)
+    load.finish(&verdict)
     verdict.add(
       "awayMilliseconds", .number(downtime),
       "node \(nodes) down until its missed history was deleted, ms")
     verdict.add(
       "returnMilliseconds", .number(rejoinTime), "rejoined from a snapshot and caught up, ms")
-    try writers.verify(&verdict, cluster, context, timeout: timeoutMilliseconds)
+    try load.verify(&verdict, cluster, context)
     return verdict
   }
 

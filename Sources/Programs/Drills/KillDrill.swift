@@ -1,3 +1,4 @@
+internal import Histories
 internal import JSONText
 internal import Platform
 internal import Primitives
@@ -35,12 +36,12 @@ struct KillDrill: Drill {
   /// The time after the last restart within which all nodes must converge.
   private static let convergenceMillisecondsMax = 5_000
 
-  private static let tiers: [ReportField<WriteLedger>] = [
-    ReportField("acknowledged", "acknowledged") { .number($0.acknowledged.count) },
-    ReportField("retriedRequests", "retried requests") { .number($0.retryCount) },
-    ReportField("unknownOutcomes", "unknown outcomes") { .number($0.unknownCount) },
-    ReportField("undecided", "undecided writes") { .number($0.abandonedCount) },
-    ReportField("longestGapMilliseconds", "longest gap, ms") { .number($0.longestGapMilliseconds) },
+  private static let tiers: [ReportField<(tally: DrillLoad.Tally, gapMilliseconds: Int)>] = [
+    ReportField("acknowledged", "acknowledged") { .number($0.tally.acknowledgedCount) },
+    ReportField("retriedRequests", "retried requests") { .number($0.tally.retryCount) },
+    ReportField("unknownOutcomes", "unknown outcomes") { .number($0.tally.unknownCount) },
+    ReportField("undecided", "undecided writes") { .number($0.tally.abandonedCount) },
+    ReportField("longestGapMilliseconds", "longest gap, ms") { .number($0.gapMilliseconds) },
   ]
 
   let nodes: Int
@@ -61,31 +62,33 @@ struct KillDrill: Drill {
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
     context.console.error("\(nodes) nodes are ready in \(context.directory)")
     let writers = try AnswerWriters(
-      answers: answers, clients: clients, milliseconds: kills * Self.millisecondsPerKill,
-      endpoints: cluster.endpoints)
-    let check = DrillCheck(endpoints: cluster.endpoints)
-    guard check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds) != nil else {
-      throw WorkFailure("the nodes did not converge before the load began")
-    }
+      answers: answers, clients: clients, milliseconds: kills * Self.millisecondsPerKill, cluster)
+    let load = writers.load
+    defer { load.threads.stop() }
     context.console.error("asked \(writers.questions.count) questions; starting the load")
     let start = SystemClock.milliseconds
-    writers.start(0..<answers)
-    defer { writers.threads.stop() }
-    let restartedAt = try kill(&cluster, writers, start, context)
-    writers.threads.join()
+    let levels = try load.probing { probeNow in
+      writers.start(0..<answers)
+      try kill(&cluster, writers, probeNow, context)
+    }
+    let restartedAt = SystemClock.milliseconds
+    try cluster.start(rounds.last?.victims ?? [])
+    load.threads.join()
     var verdict = DrillVerdict()
-    describeLoad(writers, &verdict)
+    describe(load, levels, &verdict)
     verdict.add("loadMilliseconds", .number(SystemClock.milliseconds - start), "load, ms")
     context.console.error("all answers submitted; waiting for the nodes to converge")
+    let check = DrillCheck(endpoints: cluster.endpoints)
     let convergence = check.waitUntilEqual(milliseconds: DrillCheck.timeoutMilliseconds)
-    let missing = try writers.missing()
+    let missing = try load.missing()
     // An unchanged digest proves that the data read back was already there at convergence.
     let isStable =
       convergence != nil && check.waitUntilEqual(milliseconds: 0)?.state == convergence?.state
     let readBackTime = SystemClock.milliseconds - restartedAt
     let delay = convergence.map { $0.atMilliseconds - restartedAt }
     verdict.require(noneMissing: missing)
-    checkResponses(writers, &verdict)
+    verdict.require(writers.acknowledged == answers, else: "not every answer was acknowledged")
+    load.checkResponses(&verdict)
     verdict.require(delay != nil, else: "the nodes never converged")
     if let delay, delay > Self.convergenceMillisecondsMax {
       verdict.failures.append("the nodes converged only after \(delay) ms")
@@ -95,10 +98,11 @@ struct KillDrill: Drill {
     verdict.add(
       "equalMilliseconds", .number(delay, none: "never"), "converged after last restart, ms")
     verdict.add("readBackMilliseconds", .number(readBackTime), "read back on every node, ms")
-    let lostInBlackout = try blackOut(&cluster, context) + writers.missing().joined().count
+    let lostInBlackout = try blackOut(&cluster, context) + load.missing().joined().count
     verdict.require(
       lostInBlackout == 0, else: "acknowledged writes were lost when all nodes were killed")
     verdict.add("lostInBlackout", .faults(lostInBlackout), "lost when all were killed")
+    try verdict.requireSettlement(of: cluster, context)
     try verdict.addShutdown(of: cluster)
     return verdict
   }
@@ -107,8 +111,13 @@ struct KillDrill: Drill {
     verdict.table.text(console) + "\n" + verdict.facts(console) + verdict.conclusion(console)
   }
 
-  private func describeLoad(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
-    let (quorum, local) = (writers.quorum.value, writers.local.value)
+  private func describe(
+    _ load: DrillLoad, _ levels: (WriteTier) -> LevelProbes, _ verdict: inout DrillVerdict
+  ) {
+    let quorum = (
+      tally: load.tally(.quorum), gapMilliseconds: levels(.quorum).longestGapMilliseconds
+    )
+    let local = (tally: load.tally(.local), gapMilliseconds: levels(.local).longestGapMilliseconds)
     verdict.table = Self.tiers.columns("", [("QUORUM", quorum), ("LOCAL", local)])
     verdict.add("nodes", .number(nodes))
     verdict.add("answers", .number(answers))
@@ -119,38 +128,27 @@ struct KillDrill: Drill {
     verdict.add("local", ReportValue(Self.tiers.json(of: local)))
   }
 
-  private func checkResponses(_ writers: AnswerWriters, _ verdict: inout DrillVerdict) {
-    let abandonedCount = writers.quorum.value.abandonedCount
-    let unexpected = writers.unexpected
-    verdict.require(
-      writers.acknowledged + abandonedCount + unexpected.count >= answers,
-      else: "not every answer was submitted")
-    verdict.require(
-      noneAbandoned: abandonedCount + writers.local.value.abandonedCount, noneUnexpected: [])
-    verdict.require(unexpected.isEmpty, else: "\(unexpected.count) unexpected responses")
-    verdict.failures += unexpected.prefix(5).map { "  \($0)" }
-  }
-
-  /// Runs all rounds, and returns the time at which the last victims were restarted.
+  /// Runs all rounds until the load has ended, and leaves the last victims down.
   private func kill(
-    _ cluster: inout LocalCluster, _ writers: AnswerWriters, _ start: Int, _ context: DrillContext
-  ) throws -> Int {
+    _ cluster: inout LocalCluster, _ writers: AnswerWriters, _ probeNow: () -> Void,
+    _ context: DrillContext
+  ) throws {
+    let start = SystemClock.milliseconds
     let rounds = self.rounds
     for (index, round) in rounds.enumerated() {
       let isLast = index == rounds.count - 1
       try wait(context) { SystemClock.milliseconds >= start + round.atMilliseconds }
       let ackCount = writers.acknowledged
       for victim in round.victims { try cluster.kill(victim) }
+      probeNow()
       let names = round.victims.map { "\($0)" }.joined(separator: ", ")
       context.console.error("killed node \(names) after \(ackCount) acknowledged answers")
       let restartDue = SystemClock.milliseconds + round.downMilliseconds
       try wait(context) { SystemClock.milliseconds >= restartDue && !(isLast && writers.isBusy) }
-      let restartedAt = SystemClock.milliseconds
+      if isLast { return }
       try cluster.start(round.victims)
-      if isLast { return restartedAt }
       try cluster.waitUntilReady(round.victims, withQuorum: true)
     }
-    preconditionFailure("a drill of \(kills) kills has no round")
   }
 
   /// Writes at every level through every node, and kills all nodes before they have flushed the

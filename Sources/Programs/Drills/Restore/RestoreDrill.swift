@@ -42,7 +42,7 @@ struct RestoreDrill: Drill {
   private struct Loss {
     let atMilliseconds: Int
     /// The questions and the number of answers that were final when the last backup was requested.
-    let questions: [String]
+    let questions: [ScenarioLog.LaneWrite]
     let answers: Int64
     let agent: RestoredAgent
     let memories: RestoredMemories
@@ -148,15 +148,16 @@ struct RestoreDrill: Drill {
     let agent = try RestoredAgent(endpoints)
     var memories = try RestoredMemories(endpoints)
     try memories.write(at: endpoints)
-    let writers = try FinalWriters(Self.askers, endpoints)
+    let writers = try DrillLoad(agents: Self.askers, cluster)
     defer { writers.threads.stop() }
+    writers.startAskers(Self.askers)
     let fullBackup = try load(cluster, backups.directory, context)
     verdict.add("nodes", .number(nodes))
     verdict.add("laneBytes", .number(Self.laneBytes(of: node)), "lanes per node, bytes")
     let answers = try Self.answerCount(at: node.api)
     try memories.erase(at: endpoints)
     try memories.write(at: endpoints)
-    let questions = writers.ledger.value.ids
+    let questions = writers.acknowledged
     let archives = try backups.create(
       at: node, through: Self.executedHeight(of: cluster), after: fullBackup)
     try cluster.killAll()
@@ -227,12 +228,10 @@ struct RestoreDrill: Drill {
     _ context: DrillContext
   ) throws {
     let endpoints = cluster.endpoints
-    let settlement = FinalitySettlement.wait(
-      endpoints, timeoutMilliseconds: DrillCheck.timeoutMilliseconds)
-    let missing = try DrillCheck(endpoints: endpoints).missing(questions: loss.questions)
-    for (node, count) in zip(1..., missing) where count > 0 {
-      verdict.failures.append("node \(node) is missing \(count) questions that were final")
-    }
+    let view = try verdict.requireSettlement(of: cluster, context)
+    let target = try DrillTarget(cluster, allowsPlainConnections: true)
+    let missing = try target.missing(loss.questions, at: target.founders)
+    verdict.require(noneMissing: missing)
     for (node, endpoint) in zip(1..., endpoints) {
       // Exclude the answer submitted after the restore.
       let count = try Self.answerCount(at: endpoint) - 1
@@ -252,24 +251,22 @@ struct RestoreDrill: Drill {
     verdict.require(
       backedUpCount == memories.count,
       else: "a backup of the restored cluster has \(backedUpCount) of \(memories.count) memories")
-    verdict.require(
-      settlement != nil, else: "the restored nodes did not execute the same blocks to the same root"
-    )
     verdict.add("questions", .number(loss.questions.count), "final questions before the loss")
     verdict.add("answers", .number(loss.answers), "final answers before the loss")
     verdict.add("memories", .number(loss.memories.count), "final memories before the loss")
     verdict.add("memoryFaults", .faults(faults.count), "memories read or recalled incorrectly")
-    verdict.add("lost", .faults(missing.reduce(0, +)), "lost")
+    verdict.add("lost", .faults(missing.joined().count), "lost")
     verdict.add(
-      "executedRoot", .text(settlement?.views.first?.rootText, none: "differs"),
+      "executedRoot", .text(view?.rootText, none: "differs"),
       "root on every node")
   }
 
   /// Returns the number of memories in a backup of the restored cluster.
   private func backUpAgain(_ cluster: LocalCluster, _ context: DrillContext) throws -> Int64 {
     let height = Self.executedHeight(of: cluster)
-    let writers = try FinalWriters(1, cluster.endpoints)
+    let writers = try DrillLoad(agents: 1, cluster)
     defer { writers.threads.stop() }
+    writers.startAskers(1)
     let backups = DrillBackups(context, named: "archives-of-restored")
     _ = try backups.create(at: try cluster.node(nodes), through: height)
     return try backups.verify()
