@@ -31,13 +31,14 @@ package struct PhaseReport: Sendable {
         .filter { $0.status == .served }.compactMap(\.latency).sorted()
     }
 
-    fileprivate var json: JSONValue {
-      [
+    fileprivate var members: [JSONMember] {
+      let json: JSONValue = [
         "available": probes == 0 ? .null : .bool(isAvailable), "probes": .number(probes),
         "served": .number(served), "outageNanoseconds": .number(outageWait),
         "p50Nanoseconds": .number(latencies.percentile(50)),
         "p99Nanoseconds": .number(latencies.percentile(99)),
       ]
+      return json.object ?? []
     }
   }
 
@@ -99,10 +100,13 @@ package struct PhaseReport: Sendable {
   }
 
   private static func json(of level: Level) -> JSONValue {
-    let nodes = level.nodes.enumerated().map { $1.json.merging(["node": .number($0 + 1)]) }
-    return level.cluster.json.merging([
-      "tier": .string(level.tier.rawValue), "reason": level.reason.map(JSONValue.string) ?? .null,
-      "nodes": .array(nodes),
-    ])
+    let nodes = level.nodes.enumerated().map { node, figures in
+      JSONValue.object([JSONMember(key: "node", value: .number(node + 1))] + figures.members)
+    }
+    return .object(
+      [JSONMember(key: "tier", value: .string(level.tier.rawValue))] + level.cluster.members + [
+        JSONMember(key: "reason", value: level.reason.map(JSONValue.string) ?? .null),
+        JSONMember(key: "nodes", value: .array(nodes)),
+      ])
   }
 }

@@ -43,7 +43,8 @@ struct ScenarioChecker {
     log.history = FinalReader(log.history).read(members, of: injector.target)
     verdict.leaderChanges = max(0, monitor.leaderIntervals.count - 1)
     verdict.check(log.history)
-    for write in try missing(log.acknowledged.filter(mustSurvive)) { verdict.addLost(write) }
+    let durable = log.acknowledged.filter { $0.mustSurvive(injector.dataLosses) }
+    for write in try missing(durable) { verdict.addLost(write) }
     if context.kernel != nil { try checkFigures(&verdict) }
     verdict.expectations += features?.check(at: members) ?? []
     verdict.expectations += lies?.check(injector.events) ?? []
@@ -105,12 +106,6 @@ struct ScenarioChecker {
   }
 
   // MARK: Lanes
-
-  private func mustSurvive(_ write: ScenarioLog.LaneWrite) -> Bool {
-    guard write.tier == .local else { return true }
-    let lastDataLoss = write.node.flatMap { injector.dataLosses[$0] } ?? 0
-    return write.call > lastDataLoss
-  }
 
   /// Returns the acknowledged writes that some node lacks.
   private func missing(_ writes: [ScenarioLog.LaneWrite]) throws -> [String] {

@@ -14,7 +14,7 @@ package struct FailureOutcome: Sendable {
 
     init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       node = try decoder.field("node")
-      isAvailable = try decoder.field("available")
+      isAvailable = try decoder.field("available", as: Bool?.self) ?? false
       outageNanoseconds = try decoder.field("outageNanoseconds")
       p50Nanoseconds = try decoder.field("p50Nanoseconds")
       p99Nanoseconds = try decoder.field("p99Nanoseconds")
