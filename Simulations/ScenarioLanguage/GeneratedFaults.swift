@@ -51,6 +51,7 @@ struct GeneratedFaults {
 
   /// The lengths of most faults.
   static let shortMilliseconds: ClosedRange<UInt64> = 100...3_000
+  private static let longMilliseconds: UInt64 = 20_000
 
   private(set) var statements: [String] = []
   /// The time at which the last fault ends.
@@ -77,6 +78,10 @@ struct GeneratedFaults {
 
   /// Adds a few faults of a few kinds. The first is a long one, if the limit allows that.
   mutating func addRandomFaults() {
+    // Only a long split shows whether agents leave a minority.
+    if nodes.count > 2, limitMilliseconds > Self.longMilliseconds, random.chance(Ratio(1, in: 2)) {
+      add(.split, in: pickWindow(mayBeLong: true))
+    }
     let possibleKinds = possibleKinds
     let kinds = (0..<random.pick([1, 2, 4])).map { _ in random.pick(possibleKinds) }
     for index in 0..<random.pick([1, 2, 3, 5]) {

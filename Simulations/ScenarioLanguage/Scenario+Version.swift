@@ -5,6 +5,9 @@ internal import Records
 /// A scenario's protocol version and finality, inferred from the workload unless the file sets
 /// them.
 extension Scenario {
+  /// Whether whole nodes start at a protocol version whose deadlines wait for acknowledged answers.
+  package var doDeadlinesWait: Bool { outdated.isEmpty || protocolVersion >= Tick.protocolVersion }
+
   /// The epoch length of `cluster up`.
   private static let standardEpochLength: UInt64 = 10_000
   /// The most validators that `cluster up` chooses.

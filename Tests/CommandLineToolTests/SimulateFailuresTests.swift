@@ -39,6 +39,7 @@ import Testing
       let nodes = (Int64(1)...5).map { node -> JSONValue in
         [
           "node": .integer(node), "available": .bool(serving[tier]?.contains(node) ?? true),
+          "probes": .integer(20), "served": .integer(node == 1 ? 20 : 19),
           "outageNanoseconds": .integer(node * 100_000_000),
           "p50Nanoseconds": .integer(node * 1_000_000),
           "p99Nanoseconds": .integer(node * 2_000_000),

@@ -56,7 +56,7 @@ package struct FailureMatrix {
     page.element(
       "p", ["class": "muted"],
       "Times are those of the slowest surviving node that serves the level. The outage is the "
-        + "longest wait for an acknowledgement.")
+        + "longest wait for an acknowledgement, or 0 if no probe was much slower than usual.")
     for section in sections where !section.lines.isEmpty {
       page.element("h2", section.heading)
       for line in section.lines { page.element("p", line) }

@@ -190,7 +190,7 @@ struct ScenarioChecker {
     if let commands = scenario.commandExpectation(of: levels) {
       verdict.expectations.append(commands)
     }
-    guard report.timely > 0, doQuorumsIntersect, areClocksClose,
+    guard report.timely > 0, doQuorumsIntersect, areClocksClose, scenario.doDeadlinesWait,
       context.kernel == nil || injector.dataLosses.isEmpty
     else {
       return

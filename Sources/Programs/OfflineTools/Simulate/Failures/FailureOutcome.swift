@@ -8,6 +8,7 @@ package struct FailureOutcome: Sendable {
   struct Probes: ResponseDecodable, Sendable {
     let node: Int64
     let isAvailable: Bool
+    /// 0 if every probe was served, however long the slowest took.
     let outageNanoseconds: Int64
     let p50Nanoseconds: Int64?
     let p99Nanoseconds: Int64?
@@ -15,7 +16,8 @@ package struct FailureOutcome: Sendable {
     init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       node = try decoder.field("node")
       isAvailable = try decoder.field("available", as: Bool?.self) ?? false
-      outageNanoseconds = try decoder.field("outageNanoseconds")
+      let wasAlwaysServed = try decoder.field("served", as: Int64.self) == decoder.field("probes")
+      outageNanoseconds = wasAlwaysServed ? 0 : try decoder.field("outageNanoseconds")
       p50Nanoseconds = try decoder.field("p50Nanoseconds")
       p99Nanoseconds = try decoder.field("p99Nanoseconds")
     }
