@@ -116,15 +116,14 @@ extension MemoryReplicator {
     guard let replica = replicas.first, moment.instant < deadline else { return completion(best) }
     let rest = Array(replicas.dropFirst())
     // Abandoning the last reachable replica would fail the request before its deadline.
-    let isLastReachable =
-      best == nil && swarm.links.isReachable(replica)
-      && !rest.contains(where: swarm.links.isReachable)
+    let hasAlternative = rest.contains(where: swarm.links.isReachable)
+    let isLastReachable = best == nil && swarm.links.isReachable(replica) && !hasAlternative
     let attemptDeadline =
       isLastReachable ? deadline : min(deadline, moment.instant + MemoryReplicator.replicaTimeout)
     counters.queriesForwarded += 1
     sendRequest(
       .recall, query.encoded, of: replica, until: attemptDeadline,
-      ifSilent: isLastReachable ? .wait : .fail
+      ifSilent: hasAlternative ? .fail : .wait
     ) { [weak self] result in
       var best = best
       // An undecodable response counts as none.
