@@ -288,26 +288,27 @@ final class Connection {
   /// The earliest deadline of our requests.
   var requestDeadline: UInt64 {
     guard requestsOutOpen > 0 else { return .max }
+    let silence = silenceDeadline
     var earliest = UInt64.max
     for stream in streams.values where stream.kind == .requestOut && !stream.hasEnded {
-      earliest = min(earliest, deadline(of: stream))
+      earliest = min(earliest, deadline(of: stream, silence: silence))
     }
     return earliest
   }
 
-  private func deadline(of request: Stream) -> UInt64 {
+  private func deadline(of request: Stream, silence: UInt64) -> UInt64 {
     switch request.silencePolicy {
     case .wait: request.deadline
-    case .fail: min(request.deadline, silenceDeadline)
+    case .fail: min(request.deadline, silence)
     }
   }
 
   /// Fails the outbound requests that have timed out.
   func expireRequests(at now: UInt64) {
     guard requestsOutOpen > 0 else { return }
-    // Selected first, because ending a request changes the silence deadline.
+    let silence = silenceDeadline
     let expired = streams.values.filter {
-      $0.kind == .requestOut && !$0.hasEnded && deadline(of: $0) <= now
+      $0.kind == .requestOut && !$0.hasEnded && deadline(of: $0, silence: silence) <= now
     }
     for stream in expired.sorted(by: { $0.id < $1.id }) {
       endRequest(stream, .timedOut, code: .requestTimedOut)

@@ -12,10 +12,12 @@ extension QUICTransport {
   private static let probeInterval: UInt64 = 100_000_000
   /// The maximum number of probes in a round. Further silent peers take turns.
   private static let probesPerRoundMax = 8
+  /// The time after which a peer counts as gone, and is left to the dials, in nanoseconds.
+  private static let probeDuration: UInt64 = 900_000_000_000
   /// The time for which a handshake's response may trail that of a later probe, in nanoseconds.
   private static let handshakeLag: UInt64 = 25_000_000
 
-  /// Probes a peer for as long as it is silent.
+  /// Probes a peer while it is silent.
   func startProbes(of peer: PeerKey) {
     guard !isProbing(peer) else { return }
     probes.append(makeProbe(of: peer))
@@ -77,10 +79,13 @@ extension QUICTransport {
     probeTimer = nil
     probes = probes.filter { isSilent($0.peer) }
     guard !probes.isEmpty, !isShuttingDown else { return }
-    let round = Array(probes.prefix(QUICTransport.probesPerRoundMax))
-    probes = probes.dropFirst(round.count) + round
+    let now = loop.now()
+    let round = Array(
+      probes.filter { now < $0.startsAt + QUICTransport.probeDuration }
+        .prefix(QUICTransport.probesPerRoundMax))
+    probes = probes.filter { probe in !round.contains { $0.peer == probe.peer } } + round
     scheduleProbes()
-    for probe in round where probe.startsAt <= loop.now() { send(probe) }
+    for probe in round where probe.startsAt <= now { send(probe) }
   }
 
   /// Whether a peer acknowledges nothing on its connection, or has not responded to a dial.

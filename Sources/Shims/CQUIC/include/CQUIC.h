@@ -200,9 +200,9 @@ void cquic_connection_close_information(cquic_connection *connection,
 // The TLS alert that ended a handshake here, 0 when none.
 uint8_t cquic_connection_alert(cquic_connection *connection);
 
-// Tells the pacer that a burst ended. Ignored before the handshake, and after an outage has made the
-// library discard its measurements: the pacer then assumes a round trip of 333 ms, and would hold
-// back the packets that measure it.
+// Tells the pacer that a burst ended. Ignored before the handshake, and after an outage has made
+// the library discard its measurements: the pacer then assumes a round trip of 333 ms, and would
+// hold back the packets that measure it.
 void cquic_connection_sent(cquic_connection *connection, uint64_t now);
 uint64_t cquic_connection_expiry(cquic_connection *connection);
 // Advances the library's clock for this connection, so that its timers expire that much sooner. All
