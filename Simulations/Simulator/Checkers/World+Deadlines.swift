@@ -133,7 +133,7 @@ extension World {
     let quorum = validators?.quorum ?? 1
     if voterCount < quorum || network.isDisturbed(at: now) || !byzantine.isEmpty
       || scenario.network.lossMillionths > 20_000
-      || nodes.contains(where: { max($0.pausedUntil, $0.slowUntil) > now })
+      || nodes.contains(where: { max($0.pausedUntil, $0.diskSlowdowns.end) > now })
     {
       questions.lastStall = now
     }

@@ -47,9 +47,8 @@ extension World {
     guard nodes[index].controlDisk.startGroup() else { return }
     var latency = scenario.diskLatency.pick(&controlDiskRandom)
     if controlDiskRandom.chance(Ratio(1, in: 200)) { latency = latency * 10 }
-    if nodes[index].slowUntil > now {
-      latency = TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
-    }
+    latency = TimeSpan(
+      nanoseconds: latency.nanoseconds + nodes[index].diskSlowdowns.delay(at: now).nanoseconds)
     queue.add(
       .controlCommitEnd(node: index, incarnation: nodes[index].incarnation), at: now + latency)
   }

@@ -51,9 +51,8 @@ extension World {
     var latency = scenario.diskLatency.pick(&diskRandom)
     // One commit in 200 hits a disk latency spike.
     if diskRandom.chance(Ratio(1, in: 200)) { latency = latency * 10 }
-    if nodes[index].slowUntil > now {
-      latency = TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
-    }
+    latency = TimeSpan(
+      nanoseconds: latency.nanoseconds + nodes[index].diskSlowdowns.delay(at: now).nanoseconds)
     queue.add(.commitEnd(node: index, incarnation: nodes[index].incarnation), at: now + latency)
   }
 

@@ -115,8 +115,7 @@ extension World {
       nodes[node].supportedVersion = ProtocolVersion.latest
       crash(node, for: duration)
     case .slowDisk(let latency):
-      nodes[node].slowLatency = latency
-      nodes[node].slowUntil = now + duration
+      nodes[node].diskSlowdowns.add(latency, at: now, until: now + duration)
       timelineRecorder?.record(.slow, of: node, from: now, for: duration)
     case .clockJump(let milliseconds):
       nodes[node].clockOffsetMilliseconds += milliseconds
@@ -139,7 +138,7 @@ extension World {
     let links = fault.links(nodeCount: nodes.count)
     let until = now + (fault.duration ?? Self.endless)
     if case .slowNetwork(let delay) = fault.kind {
-      for link in links { change { $0.slow(link.from, link.to, by: delay, until: until) } }
+      for link in links { change { $0.slow(link.from, link.to, by: delay, at: now, until: until) } }
     } else if fault.kind == .clog {
       for link in links { change { $0.clog(link.from, link.to, until: until) } }
     } else if fault.kind == .cut {
@@ -184,7 +183,7 @@ extension World {
     ledger.partitions.heal(at: now.nanoseconds)
     network.heal()
     for index in nodes.indices {
-      nodes[index].slowUntil = .origin
+      nodes[index].diskSlowdowns = Slowdowns()
       nodes[index].pausedUntil = min(nodes[index].pausedUntil, now)
       startNode(index)
     }

@@ -183,8 +183,8 @@ extension World {
   /// The latency of a commit of votes, executed blocks or memories.
   func pickCommitLatency(_ index: Int, _ random: inout Xoshiro256) -> TimeSpan {
     let latency = scenario.diskLatency.pick(&random)
-    guard nodes[index].slowUntil > now else { return latency }
-    return TimeSpan(nanoseconds: latency.nanoseconds + nodes[index].slowLatency.nanoseconds)
+    return TimeSpan(
+      nanoseconds: latency.nanoseconds + nodes[index].diskSlowdowns.delay(at: now).nanoseconds)
   }
 
   func endVoteCommit(_ index: Int, _ incarnation: UInt64) {

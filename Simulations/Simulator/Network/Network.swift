@@ -83,7 +83,7 @@ struct Network {
   /// The third node that carries the packets of each pair whose link is broken.
   private var relays: [PairIndex: Int] = [:]
   /// Per link, an extra delay for every message, and when it ends.
-  private var slowdowns: [(delay: TimeSpan, until: Instant)]
+  private var slowdowns: [Slowdowns]
   /// Per pair: whether a dial is scheduled, and the number of consecutive failures.
   private var dials: [(isScheduled: Bool, failures: UInt64)]
   private var nextConnection: UInt64 = 1
@@ -96,7 +96,7 @@ struct Network {
     let count = nodeCount * nodeCount
     links = Array(repeating: Link(), count: count)
     cuts = Array(repeating: 0, count: count)
-    slowdowns = Array(repeating: (.zero, .origin), count: count)
+    slowdowns = Array(repeating: Slowdowns(), count: count)
     clogs = Array(repeating: .origin, count: count)
     dials = Array(repeating: (false, 0), count: count)
     random = Xoshiro256(seed: seed, purpose: "network")
@@ -121,7 +121,7 @@ struct Network {
 
   /// Whether any link is cut, clogged or slow.
   func isDisturbed(at now: Instant) -> Bool {
-    cuts.contains { $0 > 0 } || clogs.contains { $0 > now } || slowdowns.contains { $0.until > now }
+    cuts.contains { $0 > 0 } || clogs.contains { $0 > now } || slowdowns.contains { $0.end > now }
   }
 
   /// Whether a node has working links to both ends of a pair, as a relay needs.
@@ -158,13 +158,13 @@ struct Network {
     if isDirect(from, to), isDirect(to, from) { relays[PairIndex(from, to)] = nil }
   }
 
-  mutating func slow(_ from: Int, _ to: Int, by delay: TimeSpan, until: Instant) {
-    slowdowns[from * nodeCount + to] = (delay, until)
+  mutating func slow(_ from: Int, _ to: Int, by delay: TimeSpan, at now: Instant, until: Instant) {
+    slowdowns[from * nodeCount + to].add(delay, at: now, until: until)
   }
 
   mutating func heal() {
     relays = [:]
-    for index in slowdowns.indices { slowdowns[index].until = .origin }
+    for index in slowdowns.indices { slowdowns[index] = Slowdowns() }
     for index in cuts.indices { cuts[index] = 0 }
     for index in clogs.indices { clogs[index] = .origin }
   }
@@ -296,9 +296,8 @@ struct Network {
         TimeSpan(
           nanoseconds: distance.nanoseconds + random.next(in: 0...distance.nanoseconds / 10))
       } ?? conditions.delay.pick(&random)
-    let slowdown = slowdowns[from * nodeCount + to]
     return max(now, clogs[from * nodeCount + to]) + delay
-      + (now < slowdown.until ? slowdown.delay : .zero)
+      + slowdowns[from * nodeCount + to].delay(at: now)
   }
 
   mutating func isLost() -> Bool { chance(conditions.lossMillionths) }

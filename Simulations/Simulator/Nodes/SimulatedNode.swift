@@ -83,9 +83,7 @@ final class SimulatedNode {
   /// Whether the node is a read-only edge.
   var isEdge = false
 
-  // The end of a slow-disk fault.
-  var slowUntil = Instant.origin
-  var slowLatency = TimeSpan.zero
+  var diskSlowdowns = Slowdowns()
 
   /// The node's applied state, derived independently from its batches.
   var view = AppliedView()
