@@ -96,10 +96,10 @@ import Testing
     rig.campaign()
     rig.receive(Self.grant, from: 1, term: 2)
     rig.sync()
-    rig.advance(400)
+    rig.advance(1_000)
     #expect(rig.raft.role == .preCandidate)
     rig.receive(.voteResponse(isGranted: true), from: 1, term: 2)
-    rig.advance(790)
+    rig.advance(1_990)
     #expect(rig.raft.role == .leader && rig.raft.term == 2)
     #expect(rig.advance(20).notices.contains(.quorumLost(term: 2)))
   }
