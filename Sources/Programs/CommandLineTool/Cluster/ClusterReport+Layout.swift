@@ -25,8 +25,11 @@ extension ClusterReport {
       })
   }
 
-  /// Whether the members are in several regions, so that some may outlive the loss of one.
-  var spansRegions: Bool { layout.regions.count > 1 }
+  /// Whether some members are outside a region, and so may outlive its loss.
+  var spansRegions: Bool {
+    let layout = layout
+    return layout.regions.contains { $0.nodes.count < layout.nodes.count }
+  }
 
   /// One line for each region and quorum that are lost together.
   package var regionNotes: [String] {

@@ -87,6 +87,10 @@ package struct FailureModel: Sendable {
     if longestRoundTripMilliseconds == Self.roundTripMillisecondsMax {
       notes.append("round trips are limited to \(Self.roundTripMillisecondsMax) ms")
     }
+    let unplaced = layout.nodes.filter(\.region.isEmpty).map(\.name)
+    if !unplaced.isEmpty, !layout.regions.isEmpty {
+      notes.append("no region is set for \(unplaced.joined(separator: ", ")): each fails alone")
+    }
     let voterCount = layout.members(of: .voters).count
     guard voterCount > Self.votersMax else { return }
     notes.append(
@@ -139,7 +143,7 @@ package struct FailureModel: Sendable {
 
   /// Whether a region's name can stand in a scenario and in the name of a file.
   static func isWord(_ name: String) -> Bool {
-    let isPlain = name.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "_" }
+    let isPlain = name.allSatisfy { $0.isLetter || $0.isNumber || "-_.".contains($0) }
     // The parser knows its keywords; why it refuses a name does not matter.
     return isPlain && (try? Scenario(name: name, parsing: "region \(name) 1")) != nil
   }

@@ -68,7 +68,10 @@ package struct FailureScenario: Sendable {
   private var nodes: [ClusterLayout.Node] { model.layout.nodes }
 
   private var header: [String] {
-    ["# The loss of \(Self.oneLine(failure.label)).", "protocol current", "nodes \(nodes.count)"]
+    [
+      "# The loss of \(Self.oneLine(failure.label)). Judge by the rows of the nodes that survive.",
+      "protocol current", "nodes \(nodes.count)",
+    ]
   }
 
   private var namedRegions: [ClusterLayout.Region] {

@@ -64,6 +64,8 @@ package enum SimulateFailuresCommand {
       let isRunning = !["regions", "nodes"].contains(where: arguments.has)
       try save(scenarios, in: directory, isRunning: isRunning)
     }
+    // A path that cannot be written is reported before the runs, not after them.
+    if let path = arguments.value("picture") { try Files.save(path, []) }
     let report = FailureReport(model, try simulate(scenarios, threads: threads, console))
     if arguments.wantsJSON {
       console.write(report.json)
