@@ -31,9 +31,10 @@ extension Scenario {
   /// Evaluates the workload expectations, for the simulator and for drills. One that was never
   /// exercised is not met.
   package func expectations(
-    of levels: [LevelProbes], calls attempts: [WriteAttempt], _ report: WorkloadReport
+    of levels: [LevelProbes], calls attempts: [WriteAttempt], _ report: WorkloadReport,
+    phases: PhaseReport? = nil
   ) -> [ControlVerdict.Expectation] {
-    var results = gapBounds.map { evaluate($0, levels) }
+    var results = gapBounds.map { evaluate($0, levels, phases) }
     if clients.count > 0, clients.finalMillionths > 0 {
       let count = attempts.count { $0.tier == .final && $0.outcome == .acknowledged }
       results.append(
@@ -61,11 +62,17 @@ extension Scenario {
   }
 
   /// Evaluates `expect commands`, which the core simulator reports under a checker of its own.
-  package func commandExpectation(of levels: [LevelProbes]) -> ControlVerdict.Expectation? {
-    orderedGap.map { evaluate(GapBound(tier: .ordered, longest: $0, isPerNode: false), levels) }
+  package func commandExpectation(of levels: [LevelProbes], phases: PhaseReport? = nil)
+    -> ControlVerdict.Expectation?
+  {
+    orderedGap.map {
+      evaluate(GapBound(tier: .ordered, longest: $0, isPerNode: false), levels, phases)
+    }
   }
 
-  private func evaluate(_ bound: GapBound, _ levels: [LevelProbes]) -> ControlVerdict.Expectation {
+  private func evaluate(_ bound: GapBound, _ levels: [LevelProbes], _ phases: PhaseReport?)
+    -> ControlVerdict.Expectation
+  {
     let text =
       "\(bound.tier.rawValue) writes pause for at most \(Self.text(bound.longest.nanoseconds))"
       + (bound.isPerNode ? " on every node" : "")
@@ -76,6 +83,10 @@ extension Scenario {
       guard let wait = level?.longestWait(at: node) else {
         return .init(
           text, actual: "never exercised: none was acknowledged" + location, isMet: false)
+      }
+      // The end of the run would otherwise make any outage look short.
+      if let phases, phases.endsUnavailable(bound.tier, at: node) {
+        return .init(text, actual: "still unavailable when the run ended" + location, isMet: false)
       }
       if wait > worst.wait { worst = (wait, location) }
     }

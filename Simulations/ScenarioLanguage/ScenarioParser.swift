@@ -208,7 +208,7 @@ extension Scenario {
       forbidsFalseDown = true
     default:
       throw reader.error(
-        "expected are 'converged within', 'commands within', 'detection within', "
+        "'expect' accepts 'converged within', 'commands within', 'detection within', "
           + "'local within', 'quorum within', 'final within', 'settled within', "
           + "'progress', 'healthy', 'syncs N N N', 'at most N leaders' and 'no false downs', "
           + "not '\(word)'")

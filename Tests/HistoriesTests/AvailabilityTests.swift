@@ -141,7 +141,23 @@ struct AvailabilityTests {
     let level = level(phases) { node, call in
       node == stalled && (2_000..<5_200).contains(call) ? nil : call + 5
     }
-    #expect(ProgressCheck.evaluate([level], quorums: quorums(phases)).isMet == isMet)
+    #expect(ProgressCheck.evaluate([level], quorums: quorums(phases), syncTime: 0).isMet == isMet)
+  }
+
+  @Test func `phases that change nothing do not hide a stall`() {
+    let phases = [quiet] + (1...9).map { phase("heal", $0 * 1_000, isDisruptive: false) }
+    let level = level(phases) { _, call in (2_000..<5_200).contains(call) ? nil : call + 5 }
+    #expect(!ProgressCheck.evaluate([level], quorums: quorums(phases), syncTime: 0).isMet)
+  }
+
+  @Test func `one slow acknowledgement does not make a stall usual`() {
+    let level = level([quiet, phase("slow disk", 5_000)]) { _, call in
+      if call > 5_000 { return nil }
+      return call < 5_000 ? call + 5 : 7_000
+    }
+    let report = PhaseReport([level], quorums: [])
+    #expect(report.phases[1].levels[0].cluster.served == 0)
+    #expect(report.endsUnavailable(.final, at: nil))
   }
 
   @Test(arguments: [(500, 1_500, false), (1_000, 3_000, true)] as [(UInt64, UInt64, Bool)])

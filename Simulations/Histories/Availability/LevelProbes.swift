@@ -32,6 +32,8 @@ package struct LevelProbes: Sendable {
 
   private static let slackNanoseconds: UInt64 = 100_000_000
   private static let latencyFactor: UInt64 = 3
+  /// One round trip, which every level but `local` takes at least.
+  private static let delaysPerWrite: UInt64 = 2
 
   package let tier: WriteTier
   /// The phases in order; the first begins with the run.
@@ -97,7 +99,9 @@ package struct LevelProbes: Sendable {
     guard all.contains(where: \.isClosed) else { return nil }
     var waits = all.map(\.wait)
     // Clients of the core simulator send nothing to a stopped node.
-    for phase in phases where phase.start < end && (node.map(phase.stopped.contains) ?? false) {
+    for phase in phases where node.map(phase.stopped.contains) ?? false {
+      // A node that joins later has not stopped.
+      guard (all[0].start..<end).contains(phase.start) else { continue }
       let next = all.partitionPoint { $0.start < phase.start }
       waits.append((next < all.count ? all[next].end : end) - phase.start)
     }
@@ -135,22 +139,28 @@ package struct LevelProbes: Sendable {
     return samples
   }
 
-  /// Returns a node's usual latency in each phase: its median before the first fault, or its
-  /// minimum within the phase if that is higher. A slower network is then no outage.
+  /// Returns a node's usual latency in each phase, so that a slower network is no outage. It is the
+  /// highest of its median before the first fault, the time that added delays explain, and its
+  /// minimum within the phase if at least half of the probes completed there.
   private func usualLatencies(of attempts: [WriteAttempt]) -> [UInt64] {
     let firstFault = phases.firstIndex(where: \.isDisruptive) ?? phases.count
-    var first: [UInt64] = []
-    var minimums = [UInt64?](repeating: nil, count: phases.count)
+    var probeCounts = [Int](repeating: 0, count: phases.count)
+    var latencies = [[UInt64]](repeating: [], count: phases.count)
     for attempt in attempts {
       let index = phase(at: attempt.call)
+      probeCounts[index] += 1
       guard let latency = attempt.latency, attempt.call + latency <= end(ofPhase: index) else {
         continue
       }
-      if index < firstFault { first.append(latency) }
-      minimums[index] = min(minimums[index] ?? latency, latency)
+      latencies[index].append(latency)
     }
-    let baseline = first.sorted().percentile(50) ?? 0
-    return minimums.map { max(baseline, $0 ?? 0) }
+    let baseline = latencies[..<firstFault].joined().sorted().percentile(50) ?? 0
+    return phases.indices.map { index in
+      let addedDelay = phases[index].delayMax - min(phases[index].delayMax, phases[0].delayMax)
+      let isSteady = 2 * latencies[index].count >= probeCounts[index]
+      let minimum = isSteady ? latencies[index].min() ?? 0 : 0
+      return max(baseline, Self.delaysPerWrite * addedDelay, minimum)
+    }
   }
 
   /// Lets the acknowledgement of a later probe end the wait of an earlier one.

@@ -14,7 +14,8 @@ extension PhaseReport {
     var notes: [String] = []
     var notedUntil: [WriteTier: UInt64] = [:]
     for phase in phases {
-      for level in phase.levels where level.cluster.served < level.cluster.probes {
+      for level in phase.levels {
+        guard level.cluster.served < level.cluster.probes || level.reason != nil else { continue }
         guard let outage = level.cluster.outage, outage.end > notedUntil[level.tier, default: 0],
           outage.wait >= Self.second || !level.cluster.isAvailable
         else { continue }
@@ -48,7 +49,8 @@ extension PhaseReport {
     }
     return [
       Table(
-        caption: "availability: the probes that some node served, and the outage",
+        caption: "availability: the probes that some node served, and the outage; "
+          + "– is too short to tell",
         rows: [["phase"] + tiers] + availability + more),
       Table(
         caption: "latency of the served probes: p50 / p99",

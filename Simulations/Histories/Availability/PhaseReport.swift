@@ -76,7 +76,8 @@ package struct PhaseReport: Sendable {
     phases = first.phases.indices.filter { first.phases[$0].start < first.end }.map { index in
       let entries = levels.map { level in
         let cluster = Figures(level, phase: index, node: nil)
-        let isExplainable = cluster.served < cluster.probes && index < quorums.count
+        let isDoubtful = cluster.served < cluster.probes || cluster.probes == 0
+        let isExplainable = isDoubtful && index < quorums.count
         return Level(
           tier: level.tier, cluster: cluster,
           nodes: level.nodes.indices.map { Figures(level, phase: index, node: $0) },
@@ -86,6 +87,16 @@ package struct PhaseReport: Sendable {
         label: first.phases[index].label, start: first.phases[index].start - origin,
         end: first.end(ofPhase: index) - origin, levels: entries)
     }
+  }
+
+  /// Returns whether the run ended while a node, or every node, had stopped serving a level.
+  package func endsUnavailable(_ tier: WriteTier, at node: Int?) -> Bool {
+    guard let level = phases.last?.levels.first(where: { $0.tier == tier }) else { return false }
+    let figures = node.map { level.nodes[$0] } ?? level.cluster
+    guard figures.probes > 0, !figures.isAvailable, let outage = figures.outage else {
+      return false
+    }
+    return !outage.isClosed
   }
 
   /// The phases for a JSON report. Node numbers start at 1.

@@ -6,34 +6,63 @@ package enum ProgressCheck {
   private static let relayNanoseconds: UInt64 = 7_000_000_000
   /// The one-way delays that the same steps and one write may take on a slow network.
   private static let delayCount: UInt64 = 16
+  /// The syncs in series that they may take on slow disks.
+  private static let syncCount: UInt64 = 12
+  /// The number of failovers that one wait may span, however many faults follow each other.
+  private static let failoversMax: UInt64 = 3
 
-  /// Checks every phase. `quorums` has an entry for each.
-  package static func evaluate(_ levels: [LevelProbes], quorums: [Quorums])
+  /// Checks every phase. `quorums` has an entry for each, and `syncTime` is the disks' usual
+  /// maximum in nanoseconds.
+  package static func evaluate(_ levels: [LevelProbes], quorums: [Quorums], syncTime: UInt64)
     -> ControlVerdict.Expectation
   {
     let text = "healthy nodes that form a quorum serve its level"
-    var longest: UInt64 = 0
+    var longest: UInt64?
     for level in levels {
-      for (index, phase) in level.phases.enumerated() {
-        let end = level.end(ofPhase: index)
-        let bound = bound(in: phase, quorums[index])
-        for node in quorums[index].nodes(owing: level.tier).sorted() {
-          for sample in level.samples(inPhase: index, at: node) {
-            // A later fault may have prolonged the wait.
-            let wait = min(sample.end, end) - sample.start
-            longest = max(longest, wait)
+      let owing = quorums.map { $0.nodes(owing: level.tier) }
+      for (node, samples) in level.nodes.enumerated() {
+        for sample in samples {
+          for (wait, limit) in waits(of: sample, in: level, quorums, { owing[$0].contains(node) }) {
+            longest = max(longest ?? 0, wait)
+            let bound = limit + syncCount * syncTime
             guard wait > bound else { continue }
             let since = Milliseconds.brief(sample.start - level.phases[0].start)
             return .init(
               text,
               actual: "\(level.tier.rawValue) waited \(Milliseconds.brief(wait)) at node "
-                + "\(node + 1) from \(since) (\(phase.label)); the limit is "
+                + "\(node + 1) from \(since) (\(level.phases[sample.phase].label)); the limit is "
                 + Milliseconds.brief(bound), isMet: false)
           }
         }
       }
     }
-    return .init(text, actual: "within \(Milliseconds.brief(longest))", isMet: true)
+    let actual = longest.map { "within \(Milliseconds.brief($0))" }
+    return .init(text, actual: actual ?? "never exercised: none was probed", isMet: longest != nil)
+  }
+
+  /// Returns a probe's wait up to the end of each phase in which its node still owes the level,
+  /// and the limit by then. Only a change of who reaches whom allows another failover.
+  private static func waits(
+    of sample: LevelProbes.Sample, in level: LevelProbes, _ quorums: [Quorums],
+    _ isOwed: (_ phase: Int) -> Bool
+  ) -> [(wait: UInt64, limit: UInt64)] {
+    var waits: [(wait: UInt64, limit: UInt64)] = []
+    var failovers: UInt64 = 1
+    var largestBound: UInt64 = 0
+    for index in sample.phase..<level.phases.count {
+      let phase = level.phases[index]
+      guard isOwed(index), phase.start <= sample.end else { break }
+      if index > sample.phase {
+        let isChanged =
+          quorums[index].groups != quorums[index - 1].groups
+          || phase.blocked != level.phases[index - 1].blocked
+        if isChanged { failovers = min(failovers + 1, failoversMax) }
+      }
+      largestBound = max(largestBound, bound(in: phase, quorums[index]))
+      waits.append(
+        (min(sample.end, level.end(ofPhase: index)) - sample.start, failovers * largestBound))
+    }
+    return waits
   }
 
   /// Checks that no call of an agent has failed while some node served its level throughout. Calls

@@ -75,13 +75,15 @@ package struct WriteGaps: Equatable, Sendable {
     outageMax = outages.lazy.map(\.nanoseconds).max() ?? 0
   }
 
-  /// Summarizes every level at which agents wrote.
+  /// Summarizes every level.
   package static func all(_ levels: [LevelProbes], calls: [WriteAttempt], faults: [UInt64])
     -> [WriteGaps]
   {
-    levels.filter { level in calls.contains { $0.tier == level.tier } }
-      .map { WriteGaps($0, calls: calls, faults: faults) }
+    levels.map { WriteGaps($0, calls: calls, faults: faults) }
   }
+
+  /// Whether agents wrote at this level, and not only probes.
+  package var hasCalls: Bool { acknowledged + unknown + refused > 0 }
 
   /// Returns the outage of the phase that contains an instant.
   func outage(at instant: UInt64) -> Gap {

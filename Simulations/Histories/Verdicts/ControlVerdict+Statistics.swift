@@ -45,14 +45,17 @@ extension ControlVerdict {
 
   /// The tables about the levels: what agents saw, and what the nodes served.
   var tables: [PhaseReport.Table] {
-    func table(_ caption: String, _ columns: (WriteGaps) -> [Statistic]) -> [PhaseReport.Table] {
+    func table(_ caption: String, _ tiers: [WriteGaps], _ columns: (WriteGaps) -> [Statistic])
+      -> [PhaseReport.Table]
+    {
       let rows = tiers.map { [Self.name(of: $0)] + columns($0).filter { !$0.name.isEmpty } }
       guard let header = rows.first?.map(\.name) else { return [] }
       return [PhaseReport.Table(caption: caption, rows: [header] + rows.map { $0.map(\.value) })]
     }
-    let effort = retries.map { ", with \($0.count) retries and \($0.failovers) failovers" } ?? ""
-    return table("the writes of agents" + effort, Self.callStatistics)
-      + table("the longest wait for any node, overall and after a fault", Self.waitStatistics)
+    let effort = retries.map { " (retries: \($0.count), failovers: \($0.failovers))" } ?? ""
+    return table("the writes of agents" + effort, tiers.filter(\.hasCalls), Self.callStatistics)
+      + table(
+        "the longest wait for any node, overall and after a fault", tiers, Self.waitStatistics)
       + (phases?.tables ?? [])
   }
 
@@ -71,7 +74,8 @@ extension ControlVerdict {
       Statistic(
         "healNanoseconds", .number(healNanoseconds), hadFaults ? "time to converge" : "",
         healNanoseconds.map(Milliseconds.brief) ?? "never", isFailure: healNanoseconds == nil),
-      Statistic("tiers", .array(tiers.map { Self.object(Self.statistics(of: $0)) })),
+      Statistic(
+        "tiers", .array(tiers.filter(\.hasCalls).map { Self.object(Self.statistics(of: $0)) })),
       Self.statistic(linearizability),
       Statistic(
         "faults", .number(violations.count), guaranteeNames,

@@ -5,7 +5,6 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioLanguage
-internal import SwarmOracleClient
 
 /// Writes to every node at every level in rounds, whatever became of the earlier rounds. Agents
 /// cannot measure availability: they wait, retry and fail over.

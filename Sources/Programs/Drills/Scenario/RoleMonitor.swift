@@ -2,7 +2,6 @@ internal import Histories
 internal import JSONText
 internal import Platform
 internal import ProgramKit
-internal import SwarmOracleClient
 
 /// A thread that asks the nodes in turn who the voters and validators are.
 final class RoleMonitor: Sendable {

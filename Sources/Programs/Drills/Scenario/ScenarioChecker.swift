@@ -158,16 +158,23 @@ struct ScenarioChecker {
     roles.stop()
     let phases = injector.phases.filter { $0.start < end }
     let nodeCount = injector.ids.count
-    let levels = LevelProbes.all(
-      in: probes.finish(), phases: phases, nodeCount: nodeCount, end: end)
+    // A joiner cannot be unavailable before it is a member.
+    let admissions = injector.ids.indices.map { node in
+      injector.target.joiners.contains(node)
+        ? phases.first { !$0.stopped.contains(node) }?.start ?? end : 0
+    }
+    let attempts = probes.finish().filter { $0.call >= admissions[$0.node ?? 0] }
+    let levels = LevelProbes.all(in: attempts, phases: phases, nodeCount: nodeCount, end: end)
     let faults = injector.events.filter(\.isDisruptive).map(\.at)
     verdict.tiers = WriteGaps.all(levels, calls: log.attempts, faults: faults)
     verdict.retries = (log.retryCount, log.failoverCount)
     func quorums(excluding excluded: Set<Int>) -> [Quorums] {
-      zip(phases, phases.dropFirst().map(\.start) + [end]).map { phase, phaseEnd in
-        Quorums(
+      var affected: Set<Int> = []
+      return zip(phases, phases.dropFirst().map(\.start) + [end]).map { phase, phaseEnd in
+        affected.formUnion(phase.stopped.union(phase.impaired))
+        return Quorums(
           phase, nodeCount: nodeCount, roles: roles.roles(from: phase.start, to: phaseEnd),
-          excluded: excluded)
+          excluded: excluded.intersection(affected))
       }
     }
     verdict.phases = PhaseReport(levels, quorums: quorums(excluding: []))
@@ -175,8 +182,12 @@ struct ScenarioChecker {
       // A node that has lost its data may have to abstain for as long as others are away.
       let recovering = Set(injector.dataLosses.keys)
       verdict.expectations.append(
-        ProgressCheck.evaluate(levels, quorums: quorums(excluding: recovering)))
-      verdict.expectations.append(ProgressCheck.evaluate(calls: log.attempts, levels))
+        ProgressCheck.evaluate(
+          levels, quorums: quorums(excluding: recovering),
+          syncTime: scenario.diskLatency.longest.nanoseconds))
+      if log.attempts.contains(where: { $0.node != nil }) {
+        verdict.expectations.append(ProgressCheck.evaluate(calls: log.attempts, levels))
+      }
     }
     return levels
   }
@@ -186,8 +197,9 @@ struct ScenarioChecker {
   ) {
     let report = WorkloadReport(Availability(levels, injector.partitions), questions.records)
     verdict.workload = report
-    verdict.expectations += scenario.expectations(of: levels, calls: log.attempts, report)
-    if let commands = scenario.commandExpectation(of: levels) {
+    verdict.expectations += scenario.expectations(
+      of: levels, calls: log.attempts, report, phases: verdict.phases)
+    if let commands = scenario.commandExpectation(of: levels, phases: verdict.phases) {
       verdict.expectations.append(commands)
     }
     guard report.timely > 0, doQuorumsIntersect, areClocksClose, scenario.doDeadlinesWait,
@@ -286,6 +298,8 @@ struct ScenarioChecker {
     timeline.questions = questions.records
     for event in injector.events { timeline.addFault(event.label, at: event.at, node: event.node) }
     timeline.addWrites(log.attempts)
+    let probedOnly = verdict.tiers.filter { !$0.hasCalls }.map(\.tier)
+    timeline.addWrites(probes.finish().filter { probedOnly.contains($0.tier) })
     return timeline
   }
 }
