@@ -30,6 +30,8 @@ final class AvailabilityProbes: Sendable {
   private let target: DrillTarget
   private let intervalNanoseconds: UInt64
   private let timeoutMilliseconds: Int
+  /// The limit on the threads of one node and level.
+  private let poolSize: Int
   private let token: String
   private let series: [Series]
   private let results = Lock<[WriteAttempt]>([])
@@ -43,6 +45,11 @@ final class AvailabilityProbes: Sendable {
     series = target.ids.indices.flatMap { node in
       WriteTier.allCases.map { Series(node: node, tier: $0) }
     }
+    // Each thread's TLS handshake costs a deployed node CPU time, so that more threads would
+    // prolong the slowness that asks for them. These cover latencies of half the timeout.
+    let roundsInFlight = Int(scenario.probeTimeout.nanoseconds / intervalNanoseconds / 2)
+    let share = Self.threadsMax / series.count
+    poolSize = max(1, target.scratch == nil ? share : min(share, roundsInFlight))
     let agent = AgentRegistration("drill probe", "measures availability during a drill")
     _ = try target.client(0, .faultTolerant).register(agent, level: "quorum")
     token = agent.token
@@ -51,6 +58,7 @@ final class AvailabilityProbes: Sendable {
       "PUT", "\(path)?consistency=quorum", ["policy": "lww"], key: APIClient.freshKey())
     // A node that knows the collection knows the agent too, which was written before.
     for node in target.founders { _ = try target.client(node, .faultTolerant).get(path) }
+    if target.scratch != nil { connectAll() }
   }
 
   /// Starts a round now, and one after each interval.
@@ -68,18 +76,19 @@ final class AvailabilityProbes: Sendable {
   func probeNow() {
     guard !threads.isCancelled else { return }
     let round = SystemClock.nanoseconds
-    let threadsMax = max(1, Self.threadsMax / series.count)
     for series in series {
       let needsThread = series.queue.update { queue in
         queue.rounds.append(round)
-        guard queue.idleCount < queue.rounds.count, queue.threadCount < threadsMax else {
+        guard queue.idleCount < queue.rounds.count, queue.threadCount < poolSize else {
           return false
         }
         queue.threadCount += 1
         queue.idleCount += 1
         return true
       }
-      if needsThread { threads.start { self.serve(series) } }
+      if needsThread {
+        threads.start { self.serve(series, over: NodeConnection(to: series.node, of: self.target)) }
+      }
     }
   }
 
@@ -96,8 +105,26 @@ final class AvailabilityProbes: Sendable {
     return results.withLock { $0 }
   }
 
-  private func serve(_ series: Series) {
-    let connection = NodeConnection(to: series.node, of: target)
+  /// Starts every thread, and waits until it has connected, so that no probe times a handshake.
+  private func connectAll() {
+    for series in series {
+      series.queue.update { $0.threadCount = poolSize }
+      for _ in 0..<poolSize {
+        threads.start { [self] in
+          let connection = NodeConnection(to: series.node, of: target)
+          // After a failure, the first probe connects.
+          _ = try? connection.send(
+            PlainRequest("GET", "/health", token: target.adminToken),
+            timeoutMilliseconds: timeoutMilliseconds)
+          series.queue.update { $0.idleCount += 1 }
+          serve(series, over: connection)
+        }
+      }
+      _ = series.queue.wait { $0.idleCount == poolSize ? true : nil }
+    }
+  }
+
+  private func serve(_ series: Series, over connection: NodeConnection) {
     while let round = nextRound(of: series) {
       let outcome = probe(series, round: round, over: connection)
       // The round's time, not the request's, so that a delayed probe hides no wait.

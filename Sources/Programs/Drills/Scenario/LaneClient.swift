@@ -26,7 +26,7 @@ final class LaneClient {
     self.tier = tier
     self.clients = clients
     intervalNanoseconds =
-      1_000_000_000 * UInt64(Self.count(for: tier, load)) / load.writesPerSecond * 1_000_000
+      1_000_000_000 * UInt64(Self.count(for: tier, of: clients)) / load.writesPerSecond * 1_000_000
       / load.millionths(of: tier)
     random = Xoshiro256(seed: clients.seed, purpose: "\(tier.rawValue) client \(number)")
     self.threads = threads
@@ -37,13 +37,15 @@ final class LaneClient {
   }
 
   /// Returns the number of clients for a level: enough to sustain its rate while requests time out,
-  /// up to a limit.
-  static func count(for tier: WriteTier, _ load: Scenario.Clients) -> Int {
+  /// up to a limit. A deployed cluster gets only the scenario's, because in a partition each client
+  /// keeps surveying the nodes, at the cost of a TLS handshake for each.
+  static func count(for tier: WriteTier, of clients: ScenarioClients) -> Int {
+    let load = clients.scenario.clients
+    guard tier != .local, load.count > 0, clients.target.scratch == nil else { return load.count }
     let inFlightCount =
       load.writesPerSecond * load.millionths(of: tier) * (load.timeout.nanoseconds / 1_000_000_000)
       / 1_000_000
-    return tier == .local || load.count == 0
-      ? load.count : max(load.count, min(2 * Int(inFlightCount), 32))
+    return max(load.count, min(2 * Int(inFlightCount), 32))
   }
 
   /// Runs until the threads are cancelled.

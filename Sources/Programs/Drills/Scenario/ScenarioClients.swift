@@ -81,7 +81,7 @@ struct ScenarioClients: Sendable {
       threads.start { FollowerClient(number, of: self, threads).run() }
     }
     for tier in WriteTier.allCases where scenario.clients.millionths(of: tier) > 0 {
-      for number in 0..<LaneClient.count(for: tier, scenario.clients) {
+      for number in 0..<LaneClient.count(for: tier, of: self) {
         threads.start { LaneClient(number, tier, of: self, threads).run() }
       }
     }
