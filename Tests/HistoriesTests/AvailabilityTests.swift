@@ -150,6 +150,18 @@ struct AvailabilityTests {
     #expect(!ProgressCheck.evaluate([level], quorums: quorums(phases), syncTime: 0).isMet)
   }
 
+  @Test func `the time between two probes is not held against a node`() {
+    let attempts = [(0, 1, false), (2_000, 2_001, false), (4_000, 4_005, true)].map {
+      (call: UInt64, returned: UInt64, isServed: Bool) in
+      WriteAttempt(
+        tier: .final, call: ms(call), returned: ms(returned),
+        outcome: isServed ? .acknowledged : .refused, node: 0)
+    }
+    let level = LevelProbes(.final, in: attempts, phases: [quiet], nodeCount: 4, end: ms(5_000))
+    let result = ProgressCheck.evaluate([level], quorums: quorums([quiet]), syncTime: 0)
+    #expect(result.isMet && result.actual == "within 2 s")
+  }
+
   @Test func `one slow acknowledgement does not make a stall usual`() {
     let level = level([quiet, phase("slow disk", 5_000)]) { _, call in
       if call > 5_000 { return nil }

@@ -21,7 +21,7 @@ package enum ProgressCheck {
     for level in levels {
       let owing = quorums.map { $0.nodes(owing: level.tier) }
       for (node, samples) in level.nodes.enumerated() {
-        for sample in samples {
+        for sample in provenWaits(of: samples) {
           for (wait, limit) in waits(of: sample, in: level, quorums, { owing[$0].contains(node) }) {
             longest = max(longest ?? 0, wait)
             let bound = limit + syncCount * syncTime
@@ -38,6 +38,18 @@ package enum ProgressCheck {
     }
     let actual = longest.map { "within \(Milliseconds.brief($0))" }
     return .init(text, actual: actual ?? "never exercised: none was probed", isMet: longest != nil)
+  }
+
+  /// Ends each wait that a served probe has closed at the start of the last probe that failed. The
+  /// level may have returned at any time between the two.
+  private static func provenWaits(of samples: [LevelProbes.Sample]) -> [LevelProbes.Sample] {
+    var proven = samples
+    for index in samples.indices.dropLast().reversed()
+    where samples[index].end == samples[index + 1].end {
+      let isLastFailure = samples[index + 1].status == .served && samples[index].latency == nil
+      proven[index].end = isLastFailure ? samples[index].start : proven[index + 1].end
+    }
+    return proven
   }
 
   /// Returns a probe's wait up to the end of each phase in which its node still owes the level,
