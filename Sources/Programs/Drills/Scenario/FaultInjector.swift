@@ -49,7 +49,7 @@ final class FaultInjector {
   private(set) var removed: Set<Int> = []
   /// The joiners that have not been admitted yet.
   private(set) var unadmitted: Set<Int>
-  /// The nodes that have lost data and not caught up since.
+  /// The nodes that have lost data or joined, and have not caught up since.
   private(set) var recovering: Set<Int> = []
   private var liars: Set<Int> = []
   /// The last time at which each node lost data, and with it perhaps its `local` writes.
@@ -209,7 +209,10 @@ final class FaultInjector {
   func recordLie(of node: Int, _ fault: Fault) { inject(fault, at: node) { liars.insert(node) } }
 
   func recordAdmission(of node: Int) {
-    recover("admission of \(node + 1)") { unadmitted.remove(node) }
+    recover("admission of \(node + 1)") {
+      unadmitted.remove(node)
+      recovering.insert(node)
+    }
   }
 
   /// Notices the nodes that have finished stopping or recovering. Like a service manager, it kills
