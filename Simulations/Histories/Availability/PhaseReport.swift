@@ -1,6 +1,6 @@
 internal import JSONText
 
-/// What the nodes served in each phase between faults.
+/// The availability and latency of each level in each phase between faults.
 package struct PhaseReport: Sendable {
   /// The probes of one level in one phase, at one node or in the cluster.
   package struct Figures: Sendable {

@@ -65,7 +65,7 @@ package struct ControlVerdict: Sendable {
   package var violations = HistoryViolations()
   package var expectations: [Expectation] = []
   package var workload: WorkloadReport?
-  /// What the nodes served; `nil` in the core simulator, which has no probes.
+  /// The availability by phase; `nil` in the core simulator, which has no probes.
   package var phases: PhaseReport?
   /// The attempts that agents repeated, and their moves to another node.
   package var retries: (count: Int, failovers: Int)?

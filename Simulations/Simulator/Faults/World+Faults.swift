@@ -48,7 +48,7 @@ extension World {
     case .cut(let links, let partition, let healCount):
       guard !isHealing, healCount == faults.healCount else { return }
       addToTrace { "a cut of \(links.count) links ends" }
-      for link in links { change { $0.mend(link.from, link.to) } }
+      for link in links { change { $0.restoreLink(link.from, link.to) } }
       recordPhase(isDisruptive: false)
       if let partition { ledger.partitions[partition].end = now.nanoseconds }
     case .clockJump(let node, let milliseconds):

@@ -152,7 +152,7 @@ struct Network {
   mutating func cut(_ from: Int, _ to: Int) { cuts[from * nodeCount + to] += 1 }
 
   /// Undoes one `cut`.
-  mutating func mend(_ from: Int, _ to: Int) {
+  mutating func restoreLink(_ from: Int, _ to: Int) {
     precondition(!isDirect(from, to), "the link from \(from) to \(to) is not cut")
     cuts[from * nodeCount + to] -= 1
     if isDirect(from, to), isDirect(to, from) { relays[PairIndex(from, to)] = nil }
