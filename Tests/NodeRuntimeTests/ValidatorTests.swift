@@ -85,7 +85,9 @@ struct ValidatorTests {
     try swarm.eventually("node 1 reaches the newcomer and consents") {
       try fixture.consent(1, add: [5], remove: [2])["consents"]?.integer == 1
     }
-    #expect(try fixture.consent(3, add: [5], remove: [2])["quorum"]?.integer == 3)
+    try swarm.eventually("node 3 reaches the newcomer and consents") {
+      try fixture.consent(3, add: [5], remove: [2])["quorum"]?.integer == 3
+    }
     let rejection = try fixture.consent(5, add: [5], remove: [2])["error"]?.string
     #expect(rejection?.contains("this node is not a validator") == true, "\(rejection ?? "")")
     // Signed consents survive a crash of all nodes.
