@@ -138,15 +138,14 @@ import Testing
     try first.close()
     var sawOld = 0
     var sawNew = 0
-    // Background threads add a varying number of operations, so continue until none is left. They
-    // also shift the crash point, so each count is tried twice.
+    // Each crash point is tried with two seeds, which tear a write at different offsets.
     for attempt in 0... {
       let (count, directory) = (attempt / 2, try TemporaryDirectory())
       try TestFiles.copyTree(from: original.control, to: directory.control)
       let crash = CrashInjector(after: nil, seed: UInt64(attempt), tears: tears)
       let reports = CallbackLog()
       let storage = try ControlStorage.open(
-        directory.control, reports, interception: crash.interception
+        directory.control, reports, interception: crash.interception.ignoringPreallocation
       ).storage
       crash.arm(after: count)
       let install = ControlWrite.step(
@@ -169,5 +168,20 @@ import Testing
     }
     #expect(sawOld > 3)
     #expect(sawNew > 3)
+  }
+}
+
+extension FileInterception {
+  /// Lets the preallocation of the next segment pass unseen. It runs whenever the writer is idle,
+  /// so counting its operations would move a crash point from run to run.
+  fileprivate var ignoringPreallocation: FileInterception {
+    FileInterception { operation in
+      switch operation {
+      case .open(let file), .reserve(let file, _), .write(let file, _, _, _), .sync(let file),
+        .rename(let file, _), .remove(let file):
+        file.hasPrefix("log-") && file.hasSuffix(".tmp") ? .proceed : decide(operation)
+      case .syncDirectory: decide(operation)
+      }
+    }
   }
 }
