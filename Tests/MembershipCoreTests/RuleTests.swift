@@ -147,14 +147,30 @@ struct Harness {
       harness.clockMilliseconds = clock
       harness.effects.removeAll()
       harness.wait(.seconds(1))
-      let reported = harness.effects.sends.compactMap(\.message.clockMilliseconds)
+      let reported = harness.effects.sends.compactMap {
+        $0.message.clockMilliseconds(over: $0.channel)
+      }
       let first = clock == start - 30_000 ? start : clock
       #expect(!reported.isEmpty && reported.allSatisfy { (first...first + 100).contains($0) })
     }
     let counted = MembershipMessage(
       incarnation: 1, load: 0, body: .ping(sequence: 7, target: Harness.local, incarnation: 0),
       updates: [])
-    #expect(counted.clockMilliseconds == nil)
+    #expect(counted.clockMilliseconds(over: .datagram) == nil)
+  }
+
+  @Test func `an overdue probe does not report the time of its start`() {
+    let started: UInt64 = 1_700_000_000_000
+    let ping = MembershipMessage.Body.ping(sequence: started, target: Harness.local, incarnation: 0)
+    let request = MembershipMessage.Body.pingRequest(
+      sequence: started, target: Harness.local, incarnation: 0, waitMilliseconds: 100)
+    func clock(_ body: MembershipMessage.Body, _ channel: MembershipChannel) -> UInt64? {
+      MembershipMessage(incarnation: 1, load: 0, body: body, updates: [])
+        .clockMilliseconds(over: channel)
+    }
+    #expect(clock(ping, .datagram) == started)
+    #expect(clock(ping, .reliable) == nil)
+    #expect(clock(request, .datagram) == nil)
   }
 
   @Test func `a ping for another node is nacked as misdirected`() {

@@ -10,7 +10,7 @@ package struct MembershipMessage: Hashable, Sendable {
   package enum Body: Hashable, Sendable {
     /// A direct probe. `incarnation` is that of the target's attributes known to the sender, or 0.
     /// Sequence 0 means that no ack is awaited; any other also carries the sender's clock (see
-    /// `clockMilliseconds`).
+    /// `clockMilliseconds(over:)`).
     case ping(sequence: UInt64, target: NodeID, incarnation: UInt64)
     /// A request to ping `target` and report the result within `waitMilliseconds`.
     case pingRequest(

@@ -37,8 +37,9 @@ extension NodeMachine {
 
   /// Records the member's clock reading that an event carries, if any.
   mutating func sampleClock(_ event: ControlPlaneEvent, at host: Moment) {
-    if case .received(.membership(let message), let peer, _) = event,
-      let milliseconds = message.clockMilliseconds, Int(peer.value) < control.peers.count
+    if case .received(.membership(let message), let peer, let isDatagram) = event,
+      let milliseconds = message.clockMilliseconds(over: isDatagram ? .datagram : .reliable),
+      Int(peer.value) < control.peers.count
     {
       time.record(milliseconds, from: control.peers[Int(peer.value)].node, at: host)
     }
