@@ -129,6 +129,11 @@ extension Scenario {
     "full": ("disk", .hardware(.fullDisk)), "hung": ("disk", .hardware(.hungDisk)),
   ]
 
+  /// Whether a word starts one of the common faults.
+  static func isFault(_ word: Substring) -> Bool {
+    plainFaults[word] != nil || ["heal", "partition", "cut", "start", "slow"].contains(word)
+  }
+
   private func readFault(_ reader: inout WordReader) throws(ScenarioError) -> Fault {
     let word = try reader.next("a fault")
     if let (second, kind) = Self.plainFaults[word] {
@@ -225,6 +230,7 @@ extension Scenario {
   }
 
   private func readDirection(_ reader: inout WordReader) throws(ScenarioError) -> [Fault.Target] {
+    reader.split(at: "->")
     let from = try readTarget(&reader, allowing: Fault.Target.keywords)
     try reader.expect("->")
     let to = try readTarget(&reader, allowing: Fault.Target.keywords)

@@ -86,6 +86,10 @@ extension Scenario {
     if Self.reservedWords.contains(String(word)) {
       throw reader.error("expected a node or a region instead of '\(word)'")
     }
+    guard regions.isEmpty else {
+      let names = regions.map(\.name).joined(separator: ", ")
+      throw reader.error("'\(word)' is not a node or a region; the regions are \(names)")
+    }
     throw reader.error(
       "'\(word)' is not a node or a region; define a region first, as in 'region \(word) 1,2'")
   }

@@ -33,7 +33,7 @@ extension Scenario {
     try resolveVersion()
     try checkJoins(lines: stepLines)
     try checkSignedSwarm(line: signedLine)
-    try checkSteps()
+    try checkSteps(lines: stepLines)
   }
 
   private mutating func readStatement(_ reader: inout WordReader) throws(ScenarioError) {
@@ -89,7 +89,10 @@ extension Scenario {
   }
 
   private func unknownStatement(_ word: Substring, _ reader: WordReader) -> ScenarioError {
-    reader.error(
+    if Self.isFault(word) {
+      return reader.error("a fault needs a time, as in 'at 2s \(word) ...'")
+    }
+    return reader.error(
       "unknown statement '\(word)'; use nodes, region, swarms, duration, network, distance, "
         + "clients, commands, probes, followers, clock, disk, relays, late, finality, questions, "
         + "rules, outdated, protocol, memories, history, retention, moving, signed, encrypted, "
@@ -293,14 +296,14 @@ extension Scenario {
 
   /// Validates and sorts the steps. Faults must lie within the duration, after which all are
   /// healed.
-  private mutating func checkSteps() throws(ScenarioError) {
+  private mutating func checkSteps(lines: [Int]) throws(ScenarioError) {
     let referencedNodes = outdated + network.distances.map(\.high)
     if let node = referencedNodes.max(), node >= nodeCount {
       throw ScenarioError(0, "node \(node + 1) is named, but there are only \(nodeCount)")
     }
-    if let step = steps.first(where: { $0.at.since(.origin) > duration }) {
+    for (step, line) in zip(steps, lines) where step.at.since(.origin) > duration {
       throw ScenarioError(
-        0, "a fault at \(step.at.nanoseconds / 1_000_000)ms is beyond the scenario's duration")
+        line, "a fault at \(step.at.nanoseconds / 1_000_000)ms is beyond the scenario's duration")
     }
     // Stable sort: simultaneous faults keep their order in the file.
     let order = steps.indices.sorted { (steps[$0].at, $0) < (steps[$1].at, $1) }

@@ -75,7 +75,13 @@ struct WordReader {
 
   /// Turns each group separator (`|` or `/`) into its own `|` word, regardless of spacing.
   mutating func splitGroups() {
-    let text = words.joined(separator: " ").replacing("/", with: "|").replacing("|", with: " | ")
+    words = words.map { $0.replacing("/", with: "|") }[...]
+    split(at: "|")
+  }
+
+  /// Turns each occurrence of a separator into its own word, regardless of spacing.
+  mutating func split(at separator: String) {
+    let text = words.joined(separator: " ").replacing(separator, with: " \(separator) ")
     words = text.split(separator: " ")[...]
   }
 

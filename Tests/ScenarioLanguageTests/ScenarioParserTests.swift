@@ -114,7 +114,7 @@ import Testing
     ("from 1s every 0s repeat 3 heal", 1, "greater than zero"),
     ("from 1s every 1s repeat 0 heal", 1, "1 to 1000"),
     ("from 1s every 1s 3 heal", 1, "'repeat'"), ("from 1s repeat 3 heal", 1, "'every'"),
-    ("from 1s every 1s repeat 1000 heal\nduration 5s", 0, "beyond the scenario's duration"),
+    ("from 1s every 1s repeat 1000 heal\nduration 5s", 1, "beyond the scenario's duration"),
     ("from 3600s every 1s repeat 2 heal", 1, "one hour"),
     ("nodes", 1, "missing"), ("nodes 0", 1, "1 to 256"), ("nodes x", 1, "'x'"),
     ("\n\nfrobnicate 3", 3, "unknown statement 'frobnicate'"),
@@ -130,7 +130,9 @@ import Testing
     ("at 1s explode 3", 1, "unknown fault"), ("at 1s heal now", 1, "unexpected word"),
     ("at 1s heal\nnodes 7", 2, "before every 'at'"), ("chaos earthquakes 1", 1, "earthquakes"),
     ("expect nothing", 1, "'converged within'"),
-    ("duration 5s\nat 6s heal", 0, "beyond the scenario's duration"),
+    ("duration 5s\nat 6s heal", 2, "beyond the scenario's duration"),
+    ("kill 1", 1, "'at 2s kill ...'"), ("at 1s cut 1->1", 1, "two different nodes"),
+    ("region eu 1,2\nat 1s isolate EU", 2, "the regions are eu"),
     ("at 1s partition 1,,2 | 3", 1, "a node"), ("disk latency 99999999999s..1s", 1, "a time"),
   ]) func `errors report their line`(text: String, line: Int, expectedMessage: String) {
     let error = #expect(throws: ScenarioError.self) { try Scenario(name: "bad", parsing: text) }
