@@ -16,7 +16,8 @@ package struct NodeSurvey: Sendable {
 
   package init() {}
 
-  /// Probes the current node and up to 15 others.
+  /// Probes the current node and up to 15 others. Each probe has a new connection, because a proxy
+  /// would keep an old one at the same node.
   package init(of endpoints: [String], from current: Int, authorityFile: String?) {
     let start = SystemClock.milliseconds
     var others = endpoints.indices.filter { $0 != current }
