@@ -36,7 +36,8 @@ struct FullRun: Sendable {
       ]
       let child = try launch.start()
       let describe: SimulationProgress.Status = {
-        "seed \(scenario.seed): \(ProgressFile.lastLine(in: directory) ?? "starting")"
+        let step = ProgressFile.lastLine(in: directory) ?? "starting"
+        return "\(scenario.name), seed \(scenario.seed): \(step)"
       }
       let status = progress.track(describe) { System.processes.reap(child, waiting: true) ?? -1 }
       guard status == 0 else {
