@@ -25,7 +25,8 @@ struct AnswerWriters: Sendable {
     self.milliseconds = milliseconds
     load = try DrillLoad(agents: clients + 1, cluster)
     let asker = APIClient(
-      endpoints: cluster.endpoints, token: load.clients.tokens[clients], retryPolicy: .faultTolerant
+      endpoints: cluster.endpoints, token: load.clients.writer(clients).token,
+      retryPolicy: .faultTolerant
     )
     questions = try (0..<(answers + clients - 1) / clients).map { number in
       defer { asker.failOver() }
@@ -80,6 +81,9 @@ struct AnswerWriters: Sendable {
     ]
     let path = "/v1/questions/\(questions[number / clients])/answers"
     // One page holds the answers of all clients.
-    load.post(path, body, at: .quorum, by: agent, expecting: ("\(path)?limit=\(clients)", content))
+    let read = ScenarioLog.Read(
+      path: "\(path)?limit=\(clients)", text: content,
+      author: load.clients.writer(number % clients).id)
+    load.post(path, body, at: .quorum, by: agent, expecting: read)
   }
 }

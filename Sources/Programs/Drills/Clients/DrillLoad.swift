@@ -50,7 +50,7 @@ struct DrillLoad: Sendable {
 
   /// Returns a client of agent `number`, modulo the number of agents.
   func agent(_ number: Int) -> ScenarioAgent {
-    clients.agent(number, token: clients.tokens[number % clients.tokens.count], threads)
+    clients.agent(number, token: clients.writer(number).token, threads)
   }
 
   /// Starts closed-loop clients that ask questions at `final`.

@@ -17,12 +17,14 @@ extension DrillTarget {
       var last = (path: "", response: "")
       for write in writes {
         // An operation id alone could have been reused after a loss.
-        let proofs =
-          provers.contains(node) ? write.operations.map { ("/v1/operations/\($0)/proof", "{") } : []
-        for (path, text) in proofs + (write.read.map { [$0] } ?? []) {
+        let proofs = write.operations.map {
+          ScenarioLog.Read(path: "/v1/operations/\($0)/proof", text: "{")
+        }
+        for read in (provers.contains(node) ? proofs : []) + [write.read].compactMap(\.self) {
+          let path = read.path
           do {
             if path != last.path { last = (path, try client.text(path)) }
-            if last.response.contains(text) { continue }
+            if try read.isShown(in: last.response) { continue }
           } catch let refusal as APIRefusal where refusal.status == 404 {}
           missing.append(
             "\(write.operations[0]), acknowledged at \(write.tier.rawValue), in \(path)")

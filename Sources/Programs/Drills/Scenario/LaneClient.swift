@@ -33,7 +33,7 @@ final class LaneClient {
     // Each level starts at other nodes.
     let offset = WriteTier.allCases.prefix { $0 != tier }.count * load.count
     agent = clients.agent(
-      offset + number, token: clients.tokens[number % clients.tokens.count], threads)
+      offset + number, token: clients.writer(number).token, threads)
   }
 
   /// Returns the number of clients for a level: enough to sustain its rate while requests time out,
@@ -72,7 +72,8 @@ final class LaneClient {
     default:
       let path = "/v1/records/drill-tags/\(record)"
       let element = JSONValue.string(text)
-      send("POST", path + "/set", ["add": element], expecting: (path, element.compactText))
+      let read = ScenarioLog.Read(path: path, text: element.compactText)
+      send("POST", path + "/set", ["add": element], expecting: read)
     }
   }
 

@@ -65,7 +65,7 @@ extension ScenarioClients {
       }
       return true
     }
-    return [Self.expectation("\(texts.count) retried questions exist at most once", faults)]
+    return [Self.expectation("retried questions (\(texts.count)) exist at most once", faults)]
   }
 
   private func checkFollowers(

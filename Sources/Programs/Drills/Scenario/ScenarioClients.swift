@@ -11,8 +11,8 @@ struct ScenarioClients: Sendable {
   let target: DrillTarget
   let scenario: Scenario
   let seed: UInt64
-  /// The token of each client that writes to lanes.
-  let tokens: [String]
+  /// The agent of each client that writes to lanes.
+  private let writers: [DrillAgent]
   /// The agents that answer the scenario's questions, and the one that asks.
   let answerers: [DrillAgent]
 
@@ -27,8 +27,8 @@ struct ScenarioClients: Sendable {
       scenario.clients.count + (scenario.questions == nil ? 0 : PlannedQuestion.answerCount + 1)
     let admin = target.client(0, .faultTolerant)
     let agents = try (0..<count).map { try DrillAgent($0, by: admin, level: "quorum") }
-    tokens = agents.prefix(scenario.clients.count).map(\.token)
-    answerers = Array(agents.dropFirst(tokens.count))
+    writers = Array(agents.prefix(scenario.clients.count))
+    answerers = Array(agents.dropFirst(writers.count))
     guard let first = agents.first else { return }
     for (collection, policy) in LaneClient.collections {
       _ = try target.client(0, .faultTolerant, token: first.token).send(
@@ -57,6 +57,9 @@ struct ScenarioClients: Sendable {
   func path(_ path: String, at tier: WriteTier) -> String {
     "\(path)?consistency=\(tier.rawValue)&timeout=\(timeoutMilliseconds)"
   }
+
+  /// Returns the agent of a client that writes to lanes, modulo their number.
+  func writer(_ number: Int) -> DrillAgent { writers[number % writers.count] }
 
   /// Returns an agent that follows the failover rule. Consecutive numbers start at different nodes.
   func agent(_ number: Int, token: String, _ threads: ThreadGroup) -> ScenarioAgent {

@@ -6,7 +6,20 @@ struct ScenarioLog: Sendable {
   /// Part of the refusal of a node whose disk is full.
   static let diskFullText = "is full; try another node"
 
-  typealias Read = (path: String, text: String)
+  /// A read that must show an acknowledged write.
+  struct Read: Sendable {
+    let path: String
+    let text: String
+    /// For a list of answers: the agent whose answer must have `text` as its content.
+    var author: String?
+
+    /// Whether a response shows the write.
+    func isShown(in response: String) throws -> Bool {
+      guard let author else { return response.contains(text) }
+      let answers = try JSONValue.parse(Array(response.utf8))["answers"]?.array ?? []
+      return answers.contains { $0["agent"]?.string == author && $0["content"]?.string == text }
+    }
+  }
 
   /// A write to a lane that was acknowledged.
   struct LaneWrite: Sendable {
@@ -107,7 +120,7 @@ struct ScenarioLog: Sendable {
     acknowledged.append(
       LaneWrite(
         tier: tier, operations: operations, node: call.node, call: call.start,
-        read: question.map { ("/v1/questions/\($0)", $0) } ?? read,
+        read: question.map { Read(path: "/v1/questions/\($0)", text: $0) } ?? read,
         question: question.map { ($0, call.end) }))
     return json
   }
