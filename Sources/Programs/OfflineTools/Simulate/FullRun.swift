@@ -19,6 +19,7 @@ struct FullRun: Sendable {
     _ progress: SimulationProgress
   ) throws {
     self.scenario = scenario
+    let isNamed = arguments == nil
     let wantsTrace = arguments?.has("trace") ?? false
     let wantsJSON = arguments?.wantsJSON ?? false
     result = try TemporaryDirectory.with("swarmoracle-simulation", console) { directory in
@@ -37,7 +38,8 @@ struct FullRun: Sendable {
       let child = try launch.start()
       let describe: SimulationProgress.Status = {
         let step = ProgressFile.lastLine(in: directory) ?? "starting"
-        return "\(scenario.name), seed \(scenario.seed): \(step)"
+        // Without arguments, the runs of one task may be different scenarios with one seed.
+        return "\(isNamed ? "\(scenario.name), " : "")seed \(scenario.seed): \(step)"
       }
       let status = progress.track(describe) { System.processes.reap(child, waiting: true) ?? -1 }
       guard status == 0 else {
