@@ -26,7 +26,8 @@ struct ConditionCauses {
     switch condition {
     // `network` and `distance` are injected as link faults, and never healed.
     case "network-disturbed": !injector.links.links(of: node).isEmpty
-    case "clock-wrong", "clock-awaited": areClocksApart
+    case "clock-wrong": areClocksApart || injector.hasClusterTimeMoved
+    case "clock-awaited": areClocksApart
     case "old-members": hasOutdatedMember
     // A `local` write may have been only on the disk that was lost.
     case "data-lost": injector.dataLosses[node] != nil

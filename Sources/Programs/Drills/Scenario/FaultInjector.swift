@@ -54,6 +54,8 @@ final class FaultInjector {
   private var liars: Set<Int> = []
   /// The last time at which each node lost data, and with it perhaps its `local` writes.
   private(set) var dataLosses: [Int: UInt64] = [:]
+  /// Whether cluster time has followed clock jumps. It returns only slowly once they are undone.
+  var hasClusterTimeMoved = false
   /// Runs before a node is started.
   var onStart: (_ node: Int) throws -> Void = { _ in }
   var onDataLoss: (_ node: Int) -> Void = { _ in }

@@ -25,6 +25,8 @@ final class SimulatedHosts {
   /// The sum of each node's clock jumps, and the part of it that has a duration.
   private var jumpMilliseconds: [Int: Int64] = [:]
   private var temporaryJumpMilliseconds: [Int: Int64] = [:]
+  /// Whether the clocks of half of the nodes have been moved at one time.
+  private var hasClusterTimeMoved = false
   /// The end of the fault phase.
   private var end = UInt64.max
 
@@ -154,6 +156,7 @@ final class SimulatedHosts {
 
   /// Ends all faults, and stops the nodes that need a restart.
   func endFaults(_ injector: FaultInjector, _ recoveries: Recoveries) throws {
+    injector.hasClusterTimeMoved = hasClusterTimeMoved
     try supervise(injector, recoveries)
     for (node, machine) in machines.enumerated() {
       machine.freeBytes = nil
@@ -182,6 +185,8 @@ final class SimulatedHosts {
     machines[node].clockOffsetMilliseconds += milliseconds
     jumpMilliseconds[node, default: 0] += milliseconds
     if isTemporary { temporaryJumpMilliseconds[node, default: 0] += milliseconds }
+    let movedCount = jumpMilliseconds.values.count { $0 != 0 }
+    if 2 * movedCount >= machines.count - scenario.joiners.count { hasClusterTimeMoved = true }
   }
 
   private func flip(_ name: String?, _ node: Int) throws(FaultObstacle) {
