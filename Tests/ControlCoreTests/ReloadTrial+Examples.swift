@@ -80,6 +80,15 @@ extension ReloadTrial {
     let cluster = ClusterID(digest: .zero)
     let policy = AccessPolicy(of: cluster, serial: 1, tokenDigest: .zero, isClosed: true, by: key)
     try take(.member(.setPolicy(policy)))
+    guard state.settings.protocolVersion >= ChangeTerms.groupVersion else { return }
+    let groupKey = SigningKey(seed: Digest(words: 1, 1, 1, 1))
+    var group = ChangeTerms(.group, id: NodeID(key: groupKey.publicKey), expiresMilliseconds: 100)
+    group.name = "group"
+    group.capacity = 1
+    try take(.member(.begin(MemberChange(group, signature: group.signature(by: key)))))
+    let admission = GroupAdmission(
+      to: group.id, Enrollment(of: node(5), by: groupKey), name: "a", predecessor: nil, at: 1)
+    try take(.member(.admit(admission)))
   }
 
   private mutating func takeMessages() throws {

@@ -199,7 +199,7 @@ package enum ControlOperation: Hashable, Sendable {
       ProtocolVersion.initial
     case .awaitLock, .endWait, .pruneIdempotency: 2
     case .setWebhook, .deleteWebhook, .updateWebhooks: WebhookSpec.protocolVersion
-    case .member: ChangeTerms.protocolVersion
+    case .member(let command): command.requiredVersion
     case .setBackupRecipients: RecipientSetting.protocolVersion
     case .setSuspension: ControlOperation.accessVersion
     case .asAgent(_, let operation): max(ControlOperation.accessVersion, operation.requiredVersion)

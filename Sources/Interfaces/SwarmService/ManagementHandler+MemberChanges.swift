@@ -101,13 +101,27 @@ private struct PlanView: DescribedObject {
 private struct ChangeView: DescribedObject {
   let change: MemberChange
   let step: String
+  /// The nodes of a group that are not removed.
+  let members: [GroupMember]
+
+  init(_ change: MemberChange, in reconciler: MemberReconciler) {
+    self.change = change
+    step = reconciler.step(of: change).text
+    members = reconciler.state.members(of: change)
+  }
+
+  /// Released clients accept no other kinds, so a group is an `add` with a count.
+  private static let kinds = ["add", "replace", "drain", "validators", "ticket"]
+
+  private var kind: String {
+    if change.isJoinToken { return "ticket" }
+    return change.terms.kind == .group ? "add" : "\(change.terms.kind)"
+  }
 
   static var title: String? { "MemberChange" }
   static let properties: [Property<ChangeView>] = [
     Property("id") { $0.change.id },
-    Property("kind", as: .choice(ChangeTerms.Kind.caseNames + ["ticket"])) {
-      $0.change.signature == nil ? "ticket" : "\($0.change.terms.kind)"
-    },
+    Property("kind", as: .choice(kinds)) { $0.kind },
     Property("phase", as: .choice(MemberChange.Phase.caseNames)) { "\($0.change.phase)" },
     Property("step", note: "The current step, or why the change waits.") { $0.step },
     Property("name", note: "The invited node's name.") { $0.change.terms.name },
@@ -124,6 +138,12 @@ private struct ChangeView: DescribedObject {
     },
     Property("expiresAt", note: "The time until which an invitation can be used.") {
       Timestamp($0.change.terms.expiresMilliseconds)
+    },
+    Property(optional: "count", note: "For a group invitation: the most nodes that it has.") {
+      $0.change.terms.kind == .group ? $0.change.terms.capacity : nil
+    },
+    Property(optional: "nodes", note: "For a group invitation: its nodes.") {
+      $0.change.terms.kind == .group ? $0.members.map(\.node) : nil
     },
   ]
 }
@@ -173,10 +193,7 @@ extension ManagementHandler {
     let membership = try membership()
     return try control.synchronize().map {
       let reconciler = membership.reconciler
-      return ChangeList(
-        changes: state.memberChanges.map {
-          ChangeView(change: $0, step: reconciler.step(of: $0).text)
-        })
+      return ChangeList(changes: state.memberChanges.map { ChangeView($0, in: reconciler) })
     }
   }
 
@@ -210,6 +227,9 @@ extension ManagementHandler {
     else {
       throw Self.untrustedKey
     }
+    if signed.terms.kind == .group, backend.protocolVersion < ChangeTerms.groupVersion {
+      throw APIProblem(needingVersion: ChangeTerms.groupVersion, "several nodes can be invited")
+    }
     return try probe().then { reconciler throws(APIProblem) in
       // A replacement evicts a leaver that is down. A drain does so only if the operator says so.
       let isLeaverDown = signed.terms.leaver.map { !reconciler.reachable.contains($0) } ?? false
@@ -217,7 +237,7 @@ extension ManagementHandler {
       let change = MemberChange(
         signed.terms, signature: signed.signature,
         isLeaverLost: signed.isLeaverLost || replacesDownNode)
-      if state.memberChange(change.id) == nil {
+      if state.memberChange(change.id)?.terms != change.terms {
         guard backend.wallMilliseconds < change.terms.expiresMilliseconds else {
           throw APIProblem(
             .changeRefused, "the change has expired; check the clock of the host that signed it")
@@ -244,7 +264,7 @@ extension ManagementHandler {
       guard let change = state.memberChange(id) else {
         throw APIProblem(.notFound, "\(MemberRefusal.unknown)")
       }
-      return ChangeView(change: change, step: membership.reconciler.step(of: change).text)
+      return ChangeView(change, in: membership.reconciler)
     }
   }
 }

@@ -162,7 +162,7 @@ extension MemberScenario.Swarm {
 }
 
 extension MemberReconciler {
-  fileprivate mutating func apply(_ operation: ControlOperation) throws {
+  mutating func apply(_ operation: ControlOperation) throws {
     var notices: [ControlNotice] = []
     let result = state.apply(
       ControlCommand(operation: operation), index: state.appliedIndex + 1, into: &notices)

@@ -15,6 +15,8 @@ extension ControlState {
     let before = (memberChanges, accessPolicy)
     do throws(MemberRefusal) {
       switch command {
+      case .begin(let change) where change.terms.kind == .group:
+        try beginGroup(MemberChange(change.terms, signature: change.signature))
       case .begin(let change):
         try begin(
           MemberChange(change.terms, signature: change.signature, isLeaverLost: change.isLeaverLost)
@@ -27,6 +29,7 @@ extension ControlState {
         memberChanges[index].advance(to: phase)
       case .declareLost(let id): memberChanges[try index(ofChange: id)].isLeaverLost = true
       case .setPolicy(let policy): try set(policy)
+      case .admit(let admission): try admit(admission)
       }
     } catch {
       return .refused(.member(error))
@@ -36,7 +39,7 @@ extension ControlState {
     return .memberChanged
   }
 
-  private func index(ofChange id: NodeID) throws(MemberRefusal) -> Int {
+  func index(ofChange id: NodeID) throws(MemberRefusal) -> Int {
     guard let index = memberChanges.firstIndex(where: { $0.id == id }) else { throw .unknown }
     return index
   }
@@ -49,16 +52,52 @@ extension ControlState {
     guard !memberChanges.contains(where: { $0.isInProgress && $0.conflicts(with: change) }) else {
       throw .conflict
     }
-    // Join tokens leave room for the operator's changes.
-    let limit =
-      Self.memberChangesMax - Self.finishedChangesMax - (change.signature == nil ? 128 : 0)
-    guard memberChanges.count(where: { !$0.isFinished }) < limit else { throw .tooMany }
-    while memberChanges.count(where: \.isFinished) > Self.finishedChangesMax,
-      let oldest = memberChanges.firstIndex(where: \.isFinished)
+    try checkRoom(for: 1, areSigned: change.signature != nil)
+    append(change)
+  }
+
+  /// Throws unless more changes can be recorded. Unsigned ones leave room for the operator's.
+  func checkRoom(for count: Int, areSigned: Bool) throws(MemberRefusal) {
+    let limit = Self.memberChangesMax - Self.finishedChangesMax - (areSigned ? 0 : 128)
+    guard memberChanges.count(where: { !isObsolete($0) }) + count <= limit else { throw .tooMany }
+  }
+
+  mutating func append(_ change: MemberChange) {
+    while memberChanges.count(where: isObsolete) > Self.finishedChangesMax,
+      let oldest = memberChanges.firstIndex(where: isObsolete)
     {
       memberChanges.remove(at: oldest)
     }
     memberChanges.append(change)
+  }
+
+  /// Whether a change may be forgotten. A group's record has the names of its nodes, and only the
+  /// change that admitted a node says that it is behind NAT.
+  private func isObsolete(_ change: MemberChange) -> Bool {
+    change.isFinished && change.terms.kind != .group && memberBehindNAT(admittedBy: change) == nil
+  }
+
+  func isRemoved(_ node: NodeID) -> Bool { member(node).map { $0.role == nil } ?? false }
+
+  // MARK: Members behind NAT
+
+  /// The members that were invited as being behind NAT. Lookup only.
+  package var membersBehindNAT: Set<NodeID> { Set(memberChanges.compactMap(memberBehindNAT)) }
+
+  /// The members that get replicas and swarms only if no other member can take them: those behind
+  /// NAT to which the operator has given no role. Lookup only.
+  package var lastResortMembers: Set<NodeID> {
+    let nodes = memberChanges.filter { $0.terms.role == nil }.compactMap(memberBehindNAT)
+    // The reconciler promotes to voter by itself, but only the operator makes a learner.
+    return Set(nodes.filter { member($0)?.role != .learner })
+  }
+
+  private func memberBehindNAT(admittedBy change: MemberChange) -> NodeID? {
+    // A join token has the flag only because it has no address to check.
+    guard settings.protocolVersion >= ChangeTerms.groupVersion, change.terms.isBehindNAT,
+      !change.isJoinToken, let node = change.enrollment?.node, !isRemoved(node)
+    else { return nil }
+    return node
   }
 
   private mutating func set(_ policy: AccessPolicy) throws(MemberRefusal) {
@@ -95,6 +134,7 @@ extension MemberChange {
   /// Returns why a node cannot use the invitation. The node that has used it may retry.
   package func refusal(of node: NodeID, at milliseconds: UInt64) -> MemberRefusal? {
     guard terms.invites else { return .unknown }
+    if groupMembers.contains(where: { $0.node == node }) { return nil }
     if let enrollment, enrollment.node != node { return .used }
     if phase == .cancelled { return .revoked }
     guard enrollment == nil else { return nil }
@@ -102,6 +142,7 @@ extension MemberChange {
   }
 
   fileprivate mutating func enroll(_ new: Enrollment, at time: UInt64) throws(MemberRefusal) {
+    guard terms.kind != .group else { throw .unknown }
     if let refusal = refusal(of: new.node, at: time) { throw refusal }
     guard new.isValid(for: id) else { throw .invalidSignature }
     if enrollment == nil {
@@ -110,7 +151,7 @@ extension MemberChange {
     }
   }
 
-  fileprivate mutating func advance(to next: Phase) {
+  mutating func advance(to next: Phase) {
     guard !isFinished, next.rawValue > phase.rawValue else { return }
     switch next {
     case .cancelled: break
@@ -125,6 +166,8 @@ extension MemberChange {
   fileprivate func conflicts(with other: MemberChange) -> Bool {
     let ours = terms
     let theirs = other.terms
+    // A group's name and address are not those of a node.
+    guard ours.kind != .group else { return false }
     if !ours.name.isEmpty, ours.name == theirs.name { return true }
     if !ours.address.isEmpty, ours.address == theirs.address { return true }
     guard ours.leaver != nil, theirs.leaver != nil else { return false }

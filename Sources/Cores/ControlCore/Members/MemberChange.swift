@@ -15,6 +15,8 @@ package struct ChangeTerms: Hashable, Sendable {
     case drain
     /// Only validators change.
     case validators
+    /// Several nodes join, each by a change of its own that `MemberCommand.admit` begins.
+    case group
   }
 
   /// The authorization to change the validators of one chain, once.
@@ -31,7 +33,10 @@ package struct ChangeTerms: Hashable, Sendable {
 
   /// The protocol version that introduced membership changes and access policies.
   package static let protocolVersion: UInt16 = 8
+  /// The protocol version that introduced group invitations, and placement that avoids NAT.
+  package static let groupVersion: UInt16 = 9
   package static let textBytesMax = 128
+  package static let capacityMax = 256
 
   /// The public half of a one-time key. It identifies the change, and a ledger retires it on use.
   package let id: NodeID
@@ -47,6 +52,10 @@ package struct ChangeTerms: Hashable, Sendable {
   package var isBehindNAT = false
   /// The time until which the change can be submitted, and its invitation used.
   package var expiresMilliseconds: UInt64
+  /// For a group: the most nodes that it has at a time.
+  package var capacity = 0
+  /// For a group: the version of its terms, so that a replay cannot undo a renewal.
+  package var serial: UInt64 = 0
 
   package init(_ kind: Kind, id: NodeID, expiresMilliseconds: UInt64) {
     self.kind = kind
@@ -55,7 +64,7 @@ package struct ChangeTerms: Hashable, Sendable {
   }
 
   /// Whether a new node takes part.
-  package var invites: Bool { kind == .add || kind == .replace }
+  package var invites: Bool { [.add, .replace, .group].contains(kind) }
 
   /// Signs the terms with the operator key.
   package func signature(by key: SigningKey) -> Signature { key.sign(digest, as: .memberChange) }
@@ -101,12 +110,15 @@ package struct MemberChange: Hashable, Sendable {
   }
 
   package let terms: ChangeTerms
-  /// The operator's signature; `nil` for a join token, which authorizes no validator.
+  /// The operator's signature; `nil` for a join token or a node of a group, which authorizes no
+  /// validator.
   package let signature: Signature?
   package internal(set) var enrollment: Enrollment?
   package internal(set) var phase: Phase
   /// Whether the operator has accepted the loss of what only the leaver holds.
   package internal(set) var isLeaverLost: Bool
+  /// For a group: the nodes that it has admitted, oldest first. Some may have been removed since.
+  package internal(set) var groupMembers: [GroupMember] = []
 
   package init(_ terms: ChangeTerms, signature: Signature?, isLeaverLost: Bool = false) {
     self.terms = terms
@@ -116,6 +128,10 @@ package struct MemberChange: Hashable, Sendable {
   }
 
   package var id: NodeID { terms.id }
+  /// Whether it records a join token.
+  package var isJoinToken: Bool { signature == nil && terms.name.isEmpty }
+  /// Whether a group invitation has begun it, for one of its nodes.
+  package var isOfGroup: Bool { signature == nil && !terms.name.isEmpty }
   /// Whether it has steps left that do not depend on a later need.
   package var isInProgress: Bool { phase.rawValue < Phase.standby.rawValue }
   package var isFinished: Bool { phase.rawValue > Phase.standby.rawValue }
@@ -163,9 +179,16 @@ extension ChangeTerms: ControlCoded {
     terms.name = try coder.label(name, span)
     terms.address = try coder.label(address, span)
     terms.isBehindNAT = try coder.flag(isBehindNAT, span)
+    let onlyAdds = terms.kind == .add || terms.kind == .group
     try coder.require(
-      terms.kind == .validators || (terms.kind == .add) == (terms.leaver == nil),
+      terms.kind == .validators || onlyAdds == (terms.leaver == nil),
       .invalid("a leaver that does not fit the change"))
+    guard terms.kind == .group else { return terms }
+    terms.capacity = try Int(coder.number(UInt64(capacity), limit: UInt64(Self.capacityMax), span))
+    terms.serial = try coder.number(serial, span)
+    let grantsPower = terms.role == .voter || !terms.seats.isEmpty
+    try coder.require(!grantsPower, .invalid("a group with a vote or a seat"))
+    try coder.require(!terms.name.isEmpty, .invalid("a group without a name"))
     return terms
   }
 }
@@ -198,6 +221,9 @@ extension MemberChange: ControlCoded {
       isLeaverLost: coder.flag(isLeaverLost, span))
     change.enrollment = try coder.optional(enrollment, span)
     change.phase = try coder.choice(phase, span)
+    guard change.terms.kind == .group else { return change }
+    change.groupMembers = try coder.list(
+      groupMembers, limit: GroupMember.countMax, bytesEach: 34, span)
     return change
   }
 }
@@ -215,13 +241,13 @@ extension ControlCoder {
     return signature ?? value
   }
 
-  fileprivate mutating func label(_ text: String, _ span: borrowing RawSpan) throws(Failure)
+  mutating func label(_ text: String, _ span: borrowing RawSpan) throws(Failure)
     -> String
   {
     try flag(!text.isEmpty, span) ? asciiString(text, limit: ChangeTerms.textBytesMax, span) : ""
   }
 
-  fileprivate mutating func node(orNone value: NodeID?, _ span: borrowing RawSpan) throws(Failure)
+  mutating func node(orNone value: NodeID?, _ span: borrowing RawSpan) throws(Failure)
     -> NodeID?
   {
     try flag(value != nil, span) ? node(value ?? .blank, span) : nil

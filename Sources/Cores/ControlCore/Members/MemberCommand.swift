@@ -14,11 +14,22 @@ package enum MemberCommand: Hashable, Sendable {
   case declareLost(NodeID)
   /// Distributes an access policy.
   case setPolicy(AccessPolicy)
+  /// Uses a group invitation.
+  case admit(GroupAdmission)
+
+  /// The protocol version that must be active before the command is proposed.
+  var requiredVersion: UInt16 {
+    switch self {
+    case .begin(let change) where change.terms.kind == .group: ChangeTerms.groupVersion
+    case .admit: ChangeTerms.groupVersion
+    case .begin, .enroll, .advance, .declareLost, .setPolicy: ChangeTerms.protocolVersion
+    }
+  }
 }
 
 /// The reason for rejecting a `MemberCommand`.
 package enum MemberRefusal: UInt8, Error, CustomStringConvertible {
-  case unknown, used, revoked, expired, conflict, tooMany, invalidSignature, stalePolicy
+  case unknown, used, revoked, expired, conflict, tooMany, invalidSignature, stalePolicy, full
 
   package var description: String {
     switch self {
@@ -30,6 +41,7 @@ package enum MemberRefusal: UInt8, Error, CustomStringConvertible {
     case .tooMany: "too many changes are open; revoke some with 'swarmoracle member revoke'"
     case .invalidSignature: "the signature is not valid"
     case .stalePolicy: "the cluster has a newer access policy"
+    case .full: "the invitation has all its nodes; remove one, or renew it with a higher --count"
     }
   }
 }
@@ -38,7 +50,7 @@ extension MemberCommand: ControlTagged {
   static var blank: Self { .declareLost(.blank) }
   static let blanks = table([
     .begin(.blank), .enroll(.blank, .blank, at: 0), .advance(.blank, to: .done),
-    .declareLost(.blank), .setPolicy(.blank),
+    .declareLost(.blank), .setPolicy(.blank), .admit(.blank),
   ])
 
   func tagged<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
@@ -55,6 +67,7 @@ extension MemberCommand: ControlTagged {
       try (coder.byte(3, span), .advance(coder.node(id, span), to: coder.choice(phase, span)))
     case .declareLost(let id): try (coder.byte(4, span), .declareLost(coder.node(id, span)))
     case .setPolicy(let policy): try (coder.byte(5, span), .setPolicy(coder.nested(policy, span)))
+    case .admit(let admission): try (coder.byte(6, span), .admit(coder.nested(admission, span)))
     }
   }
 }

@@ -59,6 +59,9 @@ extension ControlPlane {
   /// Whether the state has caught up with a leader since this node started.
   package var hasBeenCurrent: Bool { freshAt != nil }
 
+  /// Whether this node, in its current incarnation, is a Raft voter.
+  package var hasVote: Bool { raft.configuration.isVoter(member.id) }
+
   /// The term of the last entry that `state` reflects.
   package var appliedTerm: UInt64 { raft.entryTerm(at: raft.applied) ?? 0 }
 

@@ -17,8 +17,10 @@ extension MemberReconciler {
     let invited = state.memberChanges.filter { $0.phase == .standby }.compactMap {
       $0.successor(on: main)
     }
-    func rank(_ node: NodeID) -> (load: Int, node: NodeID) {
-      (node == preferred ? -1 : swarms.count { $0.host(node) != nil }, node)
+    let lastResort = state.lastResortMembers
+    func rank(_ node: NodeID) -> (tier: Int, load: Int, node: NodeID) {
+      let tier = node == preferred ? 0 : lastResort.contains(node) ? 2 : 1
+      return (tier, swarms.count { $0.host(node) != nil }, node)
     }
     let available = members.filter {
       $0 != leaver && reachable.contains($0) && !isLeaving($0)

@@ -10,10 +10,8 @@ extension MemberReconciler {
       !control.isRemoved(leaver)
     else { return nil }
     let isDown = !reachable.contains(leaver)
-    guard !isDown || change.isLeaverLost else {
-      let remedy = change.terms.invites ? "run member replace again" : "run member drain --force"
-      return Step("waiting for \(name(leaver)), which is unreachable; if it is lost, \(remedy)")
-    }
+    let mayLoseData = isDown && !change.isLeaverLost
+    if mayLoseData, let step = awaitingData(of: leaver, change) { return step }
     let moves = state.swarms.compactMap { move($0, off: leaver, change) }
     if let step = moves.first(where: { $0.operation != nil }) ?? moves.first { return step }
     if let step = awaiting(change.successor(on: main)) { return step }
@@ -27,6 +25,21 @@ extension MemberReconciler {
       change.terms.invites ? .removeMember(leaver) : change.advancing(to: .done))
     step.handover = isDown ? nil : leaver
     return step
+  }
+
+  /// Returns the wait for a leaver that is down, unless it is in a group and others have its data.
+  private func awaitingData(of leaver: NodeID, _ change: MemberChange) -> Step? {
+    guard change.isOfGroup else {
+      let remedy = change.terms.invites ? "run member replace again" : "run member drain --force"
+      return Step("waiting for \(name(leaver)), which is unreachable; if it is lost, \(remedy)")
+    }
+    let lacking = members.filter { reachable.contains($0) && incomplete.contains($0) }
+    let remedy = "if the data of \(name(leaver)) is lost, run member drain --force on it"
+    guard lacking.isEmpty else {
+      return Step("waiting for the data of \(list(lacking)); \(remedy)")
+    }
+    guard soleReplicas.contains(leaver) else { return nil }
+    return Step("no reachable member replicates some memories; \(remedy)")
   }
 
   private func move(_ swarm: SwarmRecord, off leaver: NodeID, _ change: MemberChange) -> Step? {

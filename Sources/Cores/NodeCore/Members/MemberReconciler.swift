@@ -14,7 +14,8 @@ package import Records
 ///
 /// Invariants:
 /// 1. A successor takes a role before the leaver gives it up.
-/// 2. A leaver is evicted only while it is down, and only if the operator has declared it lost.
+/// 2. A leaver is evicted only while it is down, and only if the operator has declared it lost
+///    or, in a group, other members hold its data.
 /// 3. A consent rests on the operator's signature for that chain, and retires its one-time key.
 ///
 /// `MemberReconcilerTests` checks them.
@@ -49,6 +50,10 @@ package struct MemberReconciler {
   package var unpinned: Set<NodeID> = []
   /// The changes that were signed with a replaced operator key. Lookup only.
   package var untrusted: Set<NodeID> = []
+  /// The members that do not report having all their data. Lookup only.
+  package var incomplete: Set<NodeID> = []
+  /// The unreachable members that may replicate a space with no reachable replica. Lookup only.
+  package var soleReplicas: Set<NodeID> = []
   /// Lookup only.
   package var names: [NodeID: String] = [:]
   /// The cluster's time.
@@ -93,7 +98,12 @@ package struct MemberReconciler {
     switch change.phase {
     case .invited:
       let hasExpired = wallMilliseconds >= change.terms.expiresMilliseconds
-      return Step("waiting for the node to join", hasExpired ? change.advancing(to: .expired) : nil)
+      let count = Set(state.members(of: change).map(\.name)).count
+      let text =
+        change.terms.kind == .group
+        ? "\(count) of at most \(change.terms.capacity) nodes have joined"
+        : "waiting for the node to join"
+      return Step(text, hasExpired ? change.advancing(to: .expired) : nil)
     case .joined: return awaiting(change.enrollment?.node) ?? Step("the node is catching up")
     case .running:
       return promotion(change) ?? validatorStep(change) ?? departure(change)
@@ -148,6 +158,8 @@ package struct MemberReconciler {
   }
 
   private func dueRole(of node: NodeID, _ change: MemberChange) -> ControlRole? {
+    // A group grants no vote, not even that of a node which the operator had promoted.
+    if change.isOfGroup { return state.member(node) == nil ? change.terms.role : nil }
     if change.phase == .running, change.terms.role == nil,
       change.terms.leaver.flatMap(control.desiredRole) == .voter
     {
@@ -158,7 +170,7 @@ package struct MemberReconciler {
     if let role = change.terms.role { return role }
     let voters = desiredVoters
     let ready = state.memberChanges.filter {
-      [.running, .standby].contains($0.phase) && $0.terms.role == nil
+      [.running, .standby].contains($0.phase) && $0.terms.role == nil && !$0.isOfGroup
     }.compactMap(\.enrollment?.node).filter { state.member($0) == nil && reachable.contains($0) }
     let room = min(targetSize, Int(state.settings.votersMax)) - voters.count
     // Two voters are less available than one.

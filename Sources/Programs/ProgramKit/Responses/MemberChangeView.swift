@@ -43,6 +43,8 @@ package struct MemberChangeView: ResponseDecodable, Sendable {
   /// The ids of the chains that the signature covers.
   package let chains: [String]
   package let expiresAt: String
+  /// The most nodes that a group invitation has; `nil` for any other change.
+  package let count: Int64?
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     json = decoder.json
@@ -57,6 +59,7 @@ package struct MemberChangeView: ResponseDecodable, Sendable {
     isLeaverLost = try decoder.field("leaverLost")
     chains = try decoder.field("chains")
     expiresAt = try decoder.field("expiresAt")
+    count = try decoder.field(ifPresent: "count")
   }
 
   package var isInProgress: Bool { phase.isInProgress }
