@@ -23,6 +23,21 @@ struct PlacementTests {
     #expect(Placement.replicas(of: Self.spaces[0], among: []).isEmpty)
   }
 
+  @Test func `a node of last resort replicates only what the others cannot`() {
+    let laptops = Self.nodes[3...].map {
+      PlacedNode(node: $0.node, labels: $0.labels, isLastResort: true)
+    }
+    let servers = Self.nodes[..<3].map(\.node)
+    let nodes = Self.nodes[..<3] + laptops
+    for space in Self.spaces {
+      #expect(Set(Placement.replicas(of: space, among: Array(nodes))) == Set(servers))
+      #expect(
+        Set(Placement.replicas(of: space, count: 4, among: Array(nodes))).isStrictSuperset(
+          of: servers))
+      #expect(Placement.replicas(of: space, label: "skills", among: Array(nodes)).count == 2)
+    }
+  }
+
   @Test func `removing a node moves only the spaces that it replicated`() {
     let removed = Self.nodes[4].node
     let remaining = Self.nodes.filter { $0.node != removed }

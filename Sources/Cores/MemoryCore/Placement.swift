@@ -7,10 +7,13 @@ package struct PlacedNode: Hashable, Sendable {
   package let node: NodeID
   /// The node's placement labels.
   package let labels: [String]
+  /// Whether it replicates a space only if the other nodes are too few.
+  package let isLastResort: Bool
 
-  package init(node: NodeID, labels: [String]) {
+  package init(node: NodeID, labels: [String], isLastResort: Bool = false) {
     self.node = node
     self.labels = labels
+    self.isLastResort = isLastResort
   }
 }
 
@@ -30,9 +33,10 @@ package enum Placement {
     of space: SpaceID, label: String = "", count: Int = 0, among nodes: [PlacedNode]
   ) -> [NodeID] {
     let labeled = label.isEmpty ? [] : nodes.filter { $0.labels.contains(label) }
-    let ranked = (labeled.isEmpty ? nodes : labeled).map { (weight(space, $0.node), $0.node) }
-      .sorted { $0.0 != $1.0 ? $0.0 > $1.0 : $0.1 < $1.1 }
-    return ranked.prefix(count == 0 ? replicas : count).map(\.1)
+    let ranked = (labeled.isEmpty ? nodes : labeled)
+      .map { (tier: $0.isLastResort ? 1 : 0, distance: ~weight(space, $0.node), node: $0.node) }
+      .sorted { $0 < $1 }
+    return ranked.prefix(count == 0 ? replicas : count).map(\.node)
   }
 
   /// Returns whether a node is a replica of a space.

@@ -22,7 +22,10 @@ extension ManagementHandler {
   {
     let candidates = eligibleHosts.filter(\.isReachable)
     let nodes = requestedHosts ?? candidates.map(\.node)
-    let count = requestedHosts?.count ?? count ?? min(4, eligibleHosts.count)
+    let lastResort = state.lastResortMembers
+    let regularCount = eligibleHosts.count { !lastResort.contains($0.node) }
+    let defaultCount = min(4, regularCount > 0 ? regularCount : eligibleHosts.count)
+    let count = requestedHosts?.count ?? count ?? defaultCount
     guard nodes.count >= max(count, 1) else {
       throw APIProblem(
         .noHosts,
@@ -72,17 +75,19 @@ extension ManagementHandler {
   }
 
   /// Spreads writable hosts across regions and zones, preferring those with the fewest swarms.
+  /// Members behind NAT come last.
   private func spread(
     _ count: Int, over candidates: [MemberStatus], _ reports: [NodeID: HostReport]
   ) -> [NodeID] {
     var pool = candidates
     var selection = [MemberStatus]()
     let swarms = state.swarms
-    func rank(_ member: MemberStatus) -> (Int, Int, Int, Int) {
+    let lastResort = state.lastResortMembers
+    func rank(_ member: MemberStatus) -> (Int, Int, Int, Int, Int) {
       let sameRegion = selection.filter { $0.view?.region == member.view?.region }
       let isReadOnly = reports[member.node]?.isReadOnly ?? false
       return (
-        isReadOnly ? 1 : 0, sameRegion.count,
+        lastResort.contains(member.node) ? 1 : 0, isReadOnly ? 1 : 0, sameRegion.count,
         sameRegion.count { $0.view?.zone == member.view?.zone },
         swarms.count { $0.host(member.node) != nil }
       )

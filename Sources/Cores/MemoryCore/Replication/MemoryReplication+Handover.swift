@@ -34,6 +34,14 @@ extension MemoryReplication {
     directory.spaces.contains { replicaSet(of: $0) == [member] }
   }
 
+  /// Whether every space that is placed on a member has another, reachable replica. O(spaces).
+  package func isCovered(_ member: NodeID) -> Bool {
+    directory.spaces.allSatisfy { space in
+      let replicas = replicaSet(of: space)
+      return !replicas.contains(member) || replicas.contains { $0 != member && isReachable($0) }
+    }
+  }
+
   /// Schedules a handover if a space is placed on other nodes. An undescribed space has no known
   /// placement.
   mutating func recordSurplus(of space: SpaceID) {

@@ -195,7 +195,9 @@ package struct MemoryReplication: Sendable {
 
   private mutating func updateCandidates() {
     let next = view.members.filter { !$0.isEdge }.map { member in
-      PlacedNode(node: member.node, labels: member.lanes.flatMap { directory.labels(of: $0) })
+      PlacedNode(
+        node: member.node, labels: member.lanes.flatMap { directory.labels(of: $0) },
+        isLastResort: member.isLastResort)
     }
     guard next != candidates else { return }
     candidates = next

@@ -24,6 +24,8 @@ package struct ReplicaMember: Hashable, Sendable {
   package var isEdge: Bool
   /// Whether it is connected and alive.
   package var isReachable: Bool
+  /// Whether it replicates a space only if the other members are too few.
+  package var isLastResort = false
 
   package init(node: NodeID, lanes: [LaneID], isEdge: Bool = false, isReachable: Bool = true) {
     self.node = node

@@ -11,7 +11,7 @@ internal import Operations
 internal import Primitives
 internal import QUICTransport
 internal import Reactor
-internal import Records
+package import Records
 internal import ServiceKit
 
 /// The event loop's view of the replication core, which runs on the engine's thread.
@@ -70,12 +70,17 @@ extension MemoryReplicator {
 
   static func view(of swarm: SwarmHost) -> ReplicaView {
     let node = swarm.node
+    // The hosts of other swarms were chosen for them.
+    let lastResort =
+      node.swarmRecord == nil ? node.withMachine { $0.control.state.lastResortMembers } : []
     let members = replicaCandidates(of: swarm).filter { !$0.isRemoved }.map { entry in
-      ReplicaMember(
+      var member = ReplicaMember(
         node: entry.node, lanes: entry.lanes,
         isEdge: node.swarmRecord?.host(entry.node)?.isLeaving
           ?? (node.withMachine { $0.control.desiredRole(of: entry.node) } == .edge),
         isReachable: swarm.links.isReachable(entry.node))
+      member.isLastResort = lastResort.contains(entry.node)
+      return member
     }
     return ReplicaView(
       members: members, ownLane: swarm.withMachine { $0.gossip.ownLane },
@@ -95,7 +100,8 @@ extension MemoryReplicator {
     driver.viewRefreshedAt = moment.instant
     if old.isCaughtUp != new.isCaughtUp
       || !old.members.elementsEqual(
-        new.members, by: { ($0.node, $0.isEdge) == ($1.node, $1.isEdge) })
+        new.members,
+        by: { ($0.node, $0.isEdge, $0.isLastResort) == ($1.node, $1.isEdge, $1.isLastResort) })
     {
       driver.firstCurrentStep = driver.submittedStep + 1
     }
@@ -321,5 +327,18 @@ extension MemoryReplicator {
     // Reading the health conditions refreshes the node's catch-up state.
     _ = node.conditions
     return status.isHandedOver
+  }
+}
+
+extension SwarmHost {
+  /// Completes with whether every space that is placed on a member has another, reachable replica.
+  package func checkReplicas(without member: NodeID, completion: @escaping (Bool) -> Void) {
+    guard let memories else { return later { completion(false) } }
+    memories.withEngine { engine in
+      engine.replication.isCovered(member)
+    } completion: { result in
+      guard case .success(let isCovered) = result else { return completion(false) }
+      completion(isCovered)
+    }
   }
 }
