@@ -34,6 +34,12 @@ package struct ProtectionReport: Hashable, Sendable {
 
   package var makesBackups = false
   package var hasMasterKey = false
+  /// Whether it has caught up, and has all memories and swarms that are placed on it.
+  package var hasAllData = false
+  /// Whether it has no vote in Raft, as after it has lost its log.
+  package var lacksRaftVote = false
+  /// The members that it reaches only through a relay. Empty before protocol version 9.
+  package var relayedPeers: [NodeID] = []
   /// The pinned operator key; zero if there is none.
   package var operatorKey = Digest.zero
   /// The serial of the enforced access policy; 0 if there is none.
@@ -46,7 +52,8 @@ package struct ProtectionReport: Hashable, Sendable {
 
 extension ProtectionReport: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    writer.write(UInt8((makesBackups ? 1 : 0) | (hasMasterKey ? 2 : 0)))
+    let features = [makesBackups, hasMasterKey, hasAllData, lacksRaftVote, !relayedPeers.isEmpty]
+    writer.write(features.reversed().reduce(UInt8(0)) { $0 << 1 | ($1 ? 1 : 0) })
     writer.write(operatorKey)
     writer.writeVariable(policySerial)
     writer.writeVariable(UInt64(replicas.count))
@@ -63,12 +70,17 @@ extension ProtectionReport: WireCodable {
         writer.writeText(String(problem.text.unicodeScalars.prefix(512)))
       }
     }
+    guard !relayedPeers.isEmpty else { return }
+    writer.writeVariable(UInt64(min(relayedPeers.count, Self.countMax)))
+    for node in relayedPeers.prefix(Self.countMax) { writer.write(node.key) }
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     let features = try cursor.readUInt8(span)
     makesBackups = features & 1 != 0
     hasMasterKey = features & 2 != 0
+    hasAllData = features & 4 != 0
+    lacksRaftVote = features & 8 != 0
     operatorKey = try cursor.readDigest(span)
     policySerial = try cursor.readVariable(span)
     for _ in 0..<(try cursor.readCount(span, limit: Self.countMax)) {
@@ -87,6 +99,10 @@ extension ProtectionReport: WireCodable {
           try Problem(cursor.readText(span, limit: 32), cursor.readText(span, limit: 2_048)))
       }
       replicas[number] = replica
+    }
+    guard features & 16 != 0 else { return }
+    for _ in 0..<(try cursor.readCount(span, limit: Self.countMax)) {
+      relayedPeers.append(NodeID(key: try cursor.readDigest(span)))
     }
   }
 }

@@ -15,6 +15,8 @@ package struct SwarmProtection: Sendable {
     /// The latest reports. A reachable node without one, such as an older release, counts as well.
     package var reports: [NodeID: ProtectionReport] = [:]
     package var nowMilliseconds: UInt64 = 0
+    /// False once Raft has had no leader for longer than an election takes.
+    package var hasLeader = true
 
     package init() {}
   }
@@ -48,8 +50,8 @@ package struct SwarmProtection: Sendable {
   package init(_ swarm: SwarmRecord?, in cluster: Cluster) {
     let number = swarm?.number ?? 0
     let hosts = swarm?.hosts.map(\.node) ?? cluster.members
-    func count(_ nodes: [NodeID], _ test: KeyPath<ProtectionReport.Replica, Bool>) -> Int {
-      nodes.count { node in
+    func working(_ nodes: [NodeID], _ test: KeyPath<ProtectionReport.Replica, Bool>) -> [NodeID] {
+      nodes.filter { node in
         guard cluster.reachable.contains(node), hosts.contains(node) else { return false }
         guard let replica = cluster.reports[node]?.replicas[number] else { return true }
         return replica[keyPath: test]
@@ -64,21 +66,35 @@ package struct SwarmProtection: Sendable {
     intendedHosts = swarm?.intendedHosts ?? hosts.count
     let voters = cluster.voters
     let size = swarm?.intendedHosts ?? cluster.voters.count
+    let links = DirectLinks(cluster)
     let majorities = (swarm?.voterSets ?? [voters]).map {
-      count($0, \.isServing) - $0.count / 2 - 1
+      links.spare(of: working($0, \.isServing), quorum: $0.count / 2 + 1)
     }
     let quorum = validators.count - (validators.count - 1) / 3
-    let ready = count(validators, \.canVote)
+    let votingValidators = working(validators, \.canVote)
+    let ready = votingValidators.count
+    let raftVoters = voters.filter {
+      cluster.reachable.contains($0) && !(cluster.reports[$0]?.lacksRaftVote ?? false)
+    }
+    let raftSpare = links.spare(of: raftVoters, quorum: voters.count / 2 + 1)
     tolerances = [
-      Tolerance("local", spare: count(hosts, \.isServing) - 1, intended: intendedHosts - 1),
+      Tolerance("local", spare: working(hosts, \.isServing).count - 1, intended: intendedHosts - 1),
       Tolerance("quorum", spare: majorities.min() ?? -1, intended: (size - 1) / 2),
       Tolerance(
-        "final", spare: ready - quorum,
+        "final", spare: links.spare(of: votingValidators, quorum: quorum),
         intended: (max(size, validators.count) - 1) / 3),
       Tolerance(
-        "ordered", spare: voters.count(where: cluster.reachable.contains) - voters.count / 2 - 1,
-        intended: (voters.count - 1) / 2),
+        "ordered", spare: cluster.hasLeader ? raftSpare : -1, intended: (voters.count - 1) / 2),
     ]
+    let relayLimitsTolerance =
+      links.spare(of: votingValidators, quorum: quorum) < ready - quorum
+      || raftSpare < raftVoters.count - voters.count / 2 - 1
+    if relayLimitsTolerance {
+      let names = links.relays.map { cluster.names[$0] ?? $0.key.short }.sorted()
+      warnings.append(
+        "too many members reach each other only through \(names.joined(separator: ", ")); add "
+          + "a node that all can dial")
+    }
     if let time = replicas.map(\.backedUpMilliseconds).max(), time > 0 {
       backupAgeSeconds = (cluster.nowMilliseconds - min(time, cluster.nowMilliseconds)) / 1_000
     }
