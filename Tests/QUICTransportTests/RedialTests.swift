@@ -49,6 +49,18 @@ import Testing
     }
   }
 
+  @Test func `several processes with a shared key are connected at once`() throws {
+    let world = try TestNetwork()
+    let member = try world.node(2)
+    let guests = try (0..<3).map { _ in try world.node(1) }
+    member.sharedKeys = [guests[0].key]
+    for guest in guests { guest.transport.connect(to: member.address, expecting: member.key) }
+    try world.run("all are announced") {
+      member.connected.count == 3 && guests.allSatisfy { $0.connection(to: member) != nil }
+    }
+    #expect(member.disconnected.isEmpty && guests.allSatisfy(\.disconnected.isEmpty))
+  }
+
   @Test(arguments: [true, false])
   func `a second process with a connected peer's key is rejected with its address`(
     peerDialled: Bool

@@ -137,6 +137,13 @@ final class TestNode: QUICTransportDelegate {
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool { accepts(key) }
 
+  /// The keys that several peers may use at once.
+  var sharedKeys: [PeerKey] = []
+
+  func transport(_ transport: QUICTransport, isShared key: PeerKey) -> Bool {
+    sharedKeys.contains(key)
+  }
+
   func transport(
     _ transport: QUICTransport, connected id: PeerConnectionID, key: PeerKey,
     address: SocketAddress, role: ConnectionRole

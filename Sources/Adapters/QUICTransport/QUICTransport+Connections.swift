@@ -101,7 +101,8 @@ extension QUICTransport {
   /// Chooses between a new connection and any existing one to the peer; announces the new one if it
   /// wins.
   func deduplicate(_ connection: Connection, _ key: PeerKey) {
-    if let existing = byKey[key] {
+    let isShared = connection.role == .acceptor && isShared(key)
+    if !isShared, let existing = byKey[key] {
       if existing.incarnation != connection.incarnation, !connection.isOnlyIncarnation {
         probeLiveness(existing, against: connection)
         return
@@ -124,6 +125,7 @@ extension QUICTransport {
       close(connection, .unknownStream, .protocolFailure("the peer allows no channels"))
       return
     }
+    if !isShared { byKey[key] = connection }
     announce(connection, key)
   }
 
@@ -147,7 +149,6 @@ extension QUICTransport {
     connection.isAnnounced = true
     connection.packetSize.raise(to: configuration.packetBytes)
     connection.announcedAt = loop.now()
-    byKey[key] = connection
     cquic_connection_keep_alive(connection.library, configuration.keepAliveInterval)
     if connection.role == .dialler { targets[key]?.dialling = nil }
     cancelRedial(key)

@@ -14,10 +14,11 @@ package import Reactor
 ///
 /// Invariants:
 ///
-/// - T1: at most one announced connection per peer key.
+/// - T1: at most one announced connection per peer key, unless the owner says that it is shared.
 /// - T2: the owner receives `connected` only after both sides have authenticated each other, and
 ///   `disconnected` exactly once for each `connected`.
-/// - T3: no delegate method but `shouldAccept` is called while the QUIC library is on the stack.
+/// - T3: no delegate method but `shouldAccept` and `isShared` is called while the QUIC library is
+///   on the stack.
 /// - T4: every queue is bounded: see ``QUICConfiguration``.
 ///
 /// Deviations from RFC 9000: no 0-RTT, no NEW_TOKEN, ECN is not marked, and packets are written
@@ -178,6 +179,8 @@ package final class QUICTransport {
   func ownerAccepts(_ key: PeerKey, role: ConnectionRole) -> Bool {
     delegate?.transport(self, shouldAccept: key, role: role) ?? false
   }
+
+  func isShared(_ key: PeerKey) -> Bool { delegate?.transport(self, isShared: key) ?? false }
 
   // MARK: End of a loop iteration
 

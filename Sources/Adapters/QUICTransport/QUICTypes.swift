@@ -167,13 +167,16 @@ package struct ConnectionStatistics: Sendable {
 
 /// A transport's callbacks to its owner, always on the loop's thread.
 ///
-/// `shouldAccept` runs inside the handshake and must only return its decision; all others may call
-/// the transport freely.
+/// `shouldAccept` and `isShared` run inside the handshake and must only return their decision; all
+/// others may call the transport freely.
 package protocol QUICTransportDelegate: AnyObject {
   /// Returns whether to accept a peer's key. A dialled peer has already presented the expected one.
   func transport(
     _ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole
   ) -> Bool
+  /// Returns whether several processes may use a key at once. Each inbound connection with such a
+  /// key is announced, and none replaces another.
+  func transport(_ transport: QUICTransport, isShared key: PeerKey) -> Bool
   /// A connection is confirmed by both sides.
   func transport(
     _ transport: QUICTransport, connected id: PeerConnectionID, key: PeerKey,
@@ -214,6 +217,9 @@ package protocol QUICTransportDelegate: AnyObject {
 }
 
 extension QUICTransportDelegate {
+  /// Shares no key.
+  package func transport(_ transport: QUICTransport, isShared key: PeerKey) -> Bool { false }
+
   /// Ignores the hint.
   package func transport(
     _ transport: QUICTransport, refusedBy id: PeerConnectionID, key: PeerKey
