@@ -32,6 +32,18 @@ struct HealthConditionTests {
     #expect(condition.debounceSeconds >= 0)
   }
 
+  @Test func `maintenance waits for data and votes, but not for what a rollout cannot change`() {
+    let blocking: [HealthCondition] = [
+      .catchingUp, .memoriesBehind, .memoriesUnavailable, .swarmsBehind, .takingOver, .votesLost,
+      .abstaining, .noQuorum, .diskFull,
+    ]
+    let harmless: [HealthCondition] = [
+      .oldMembers, .linkBroken, .certificateExpiring, .backupLate, .memoriesLost, .swarmsOrphaned,
+    ]
+    #expect(blocking.filter { !$0.blocksMaintenance } == [])
+    #expect(harmless.filter(\.blocksMaintenance) == [])
+  }
+
   @Test func `no two conditions have the same meaning`() {
     #expect(
       Set(HealthCondition.allCases.map { "\($0.meaning)" }).count == HealthCondition.allCases.count)
@@ -64,6 +76,7 @@ struct HealthConditionTests {
     raise(condition, "five of nine", forSeconds: 7)
     let reply = http.get("/ready")
     #expect(reply.status == (condition.readiness == .notReady ? 503 : 200))
+    #expect(http.get("/ready?safe=1").status == (condition.blocksMaintenance ? 503 : 200))
     let status = http.get("/v1/status").json
     #expect(status["ready"]?.bool == (condition.readiness != .notReady))
     for body in [reply.json, status] {

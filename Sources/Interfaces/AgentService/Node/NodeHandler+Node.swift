@@ -13,7 +13,8 @@ extension Endpoint<NodeHandler> {
       problems: [.notReady], NodeHandler.getHealth),
     Endpoint(
       "getReady", .init(.get, "/ready", sdk: "node.ready"),
-      "Reports readiness to serve agents. With quorum=1, also requires a reachable quorum.",
+      "Reports readiness to serve agents. With quorum=1, also requires a reachable quorum; with "
+        + "safe=1, that another node can be stopped.",
       .always, policy: .read(of: .node, scope: .host), problems: [.notReady], NodeHandler.getReady),
     Endpoint(
       "getStatus", .init(.get, "/v1/status", sdk: "node.status"),
@@ -58,10 +59,14 @@ private struct HealthRequest: Request {
 
 private struct ReadyRequest: Request {
   var quorum = false
+  var safe = false
 
   static let fields: [Field<ReadyRequest>] = [
     Field(
-      "quorum", .flag, \.quorum, "Whether to require a reachable quorum and a known Raft leader.")
+      "quorum", .flag, \.quorum, "Whether to require a reachable quorum and a known Raft leader."),
+    Field(
+      "safe", .flag, \.safe,
+      "Whether to require that this node has caught up, so that another can be stopped."),
   ]
 }
 
@@ -117,7 +122,9 @@ extension NodeHandler {
 
   fileprivate func getReady(_ request: ReadyRequest) throws(APIProblem) -> Deferred<ReadyView> {
     let conditions = backend.conditions
-    let blockers = conditions.blockers + (request.quorum ? quorumBlockers(conditions) : [])
+    var blockers =
+      request.safe ? conditions.filter(\.condition.blocksMaintenance) : conditions.blockers
+    if request.quorum { blockers += quorumBlockers(conditions).filter { !blockers.contains($0) } }
     guard blockers.isEmpty else {
       throw APIProblem(notReady: blockers, atMilliseconds: backend.wallMilliseconds)
     }

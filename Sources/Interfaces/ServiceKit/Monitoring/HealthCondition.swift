@@ -9,6 +9,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case diskFull = "disk-full"
   case diskStalled = "disk-stalled"
   case notAdmitted = "not-admitted"
+  case founding
   case joining
   case repairing
   case restoring
@@ -31,6 +32,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case copyLost = "copy-lost"
   case swarmsOrphaned = "swarms-orphaned"
   case swarmsBehind = "swarms-behind"
+  case takingOver = "taking-over"
   case ledgerBehind = "ledger-behind"
   case finalityHalted = "finality-halted"
   case ledgerDiffers = "ledger-differs"
@@ -51,13 +53,16 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case exporterBehind = "exporter-behind"
   case masterKeyMissing = "master-key-missing"
   case keyRotationFailed = "key-rotation-failed"
+  case certificateExpiring = "certificate-expiring"
   case noAdminSocket = "no-admin-socket"
 
   /// The response of `/ready` while the condition is active.
   package enum Readiness: String, Sendable {
     case ready = "200"
-    /// Not ready only if the probe requires a quorum.
-    case readyWithoutQuorum = "503 with `quorum=1`"
+    /// The node serves, but no other node should be stopped.
+    case unsafe = "503 with `safe=1`"
+    /// Also not ready if the probe requires a quorum.
+    case readyWithoutQuorum = "503 with `safe=1` or `quorum=1`"
     case notReady = "503"
     /// The node has not opened its API yet; only its log reports the condition.
     case noResponse = "no response"
@@ -95,6 +100,11 @@ package enum HealthCondition: String, CaseIterable, Sendable {
     .notAdmitted: Row(
       "no member has admitted this node yet", "it retries until its invitation expires", .notReady,
       retryAfter: 1...10),
+    .founding: Row(
+      "this initial member has no data, and does not know whether its cluster has run",
+      "start the other initial members; if the cluster is new, 'swarmoracle node join --founded "
+        + "no' does without them",
+      .notReady, retryAfter: 1...10),
     .diskFull: Row(
       "the disk is full",
       "free some disk space; the node rejects writes until then and resumes automatically",
@@ -125,26 +135,28 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       start the other nodes or fix the network; if addresses have changed, list cluster hosts in \
       transport.seeds in node.json, or start with --seeds HOST:PORT,HOST:PORT; if the node lost \
       both its data and its peers file, stop it and copy that file from another node
-      """, debounce: 10),
+      """, .unsafe, debounce: 10),
     .linkBroken: Row(
       "a peer is reachable only through a third node",
       "allow UDP in both directions between the transport addresses of the two nodes", debounce: 2),
     .networkDisturbed: Row(
       "the operator has injected network faults on this node",
-      "clear them with 'swarmoracle cluster heal', or send heal to the admin socket"),
+      "clear them with 'swarmoracle cluster heal', or send heal to the admin socket", .unsafe),
     .keyInUse: Row(
       "another process is using this node's key",
-      "stop one of them; to add a node, run 'swarmoracle node init --join'"),
+      "stop one of them; to add a node, run 'swarmoracle node init --join'", .unsafe),
     .clockWrong: Row(
       "the clock of this host is wrong",
       "correct the clock, and keep it synchronized with chrony or systemd-timesyncd"),
     .clockAwaited: Row(
       "new writes are waiting for the clock to catch up", "wait a few seconds; no action is needed",
+      .unsafe,
       debounce: 1,
       retryAfter: 1...5),
     .overloaded: Row(
       "this node is receiving data faster than it can store it",
       "spread writes over more nodes; if it persists, check the disk and other load on this host",
+      .unsafe,
       debounce: 3, retryAfter: 1...10),
     .writesFull: Row(
       "too many writes are waiting for their consistency level",
@@ -152,26 +164,31 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       debounce: 3),
     .behind: Row(
       "this node is lagging behind its peers",
-      "wait; if it persists, check the disk, CPU and network of this host"),
+      "wait; if it persists, check the disk, CPU and network of this host", .unsafe),
     .catchingUp: Row(
       "this node has not caught up with the lanes and the Raft log",
-      "wait before you stop another node; if it persists, start the nodes that are down"),
+      "wait before you stop another node; if it persists, start the nodes that are down", .unsafe),
     .memoriesBehind: Row(
       "this node has not finished replicating its memories",
-      "wait before you stop another node; if it persists, check the disk and the network"),
+      "wait before you stop another node; if it persists, check the disk and the network", .unsafe),
     .memoriesUnavailable: Row(
       "some memories of this node have no reachable replica",
-      "start the nodes that are down, with their data; remove one only if it is permanently lost"),
+      "start the nodes that are down, with their data; remove one only if it is permanently lost",
+      .unsafe),
     .swarmsBehind: Row(
       "a swarm that this node hosts is not open or has not caught up",
-      "wait before you stop another node; if it persists, see 'swarmoracle swarm health'"),
+      "wait before you stop another node; if it persists, see 'swarmoracle swarm health'", .unsafe),
+    .takingOver: Row(
+      "this node has not finished taking over from the member that it replaces",
+      "wait before you stop another node; if it persists, see 'swarmoracle member changes'",
+      .unsafe),
     .memoriesLost: Row(
       "no node has the content or key of some memories",
       "their agents can list them with GET /v1/spaces/{spaceId}, then import or delete them"),
     .dataLost: Row(
       "writes that this node acknowledged are lost, and no reachable peer has them",
       "start the nodes that are down; if it persists, restore a backup, "
-        + "or accept the loss with 'swarmoracle node acknowledge-loss'"),
+        + "or accept the loss with 'swarmoracle node acknowledge-loss'", .unsafe),
     .copyLost: Row(
       "this node lost its copy of the swarm, and no other host has supplied one",
       "start the other hosts; if none has the data, restore a backup, or run "
@@ -182,34 +199,34 @@ package enum HealthCondition: String, CaseIterable, Sendable {
         + "'swarmoracle swarm purge --orphaned'"),
     .ledgerBehind: Row(
       "execution is lagging behind the final blocks",
-      "wait; if it persists, check the disk and CPU of this host"),
+      "wait; if it persists, check the disk and CPU of this host", .unsafe),
     .finalityHalted: Row(
       "finality has halted because too many validators are Byzantine",
       "compare the chains with 'swarmoracle ledger export'; the cluster needs a new genesis",
       retryAfter: 3_600...3_600),
     .ledgerDiffers: Row(
       "this node's ledger differs from the certified one, so it has stopped voting",
-      "stop the node, remove only data/ from its directory, and start it again",
+      "stop the node, remove only data/ from its directory, and start it again", .unsafe,
       retryAfter: 600...3_600),
     .votesLost: Row(
       "this node lost its vote journal and is not voting yet",
       """
       start the other validators; if several lost their journals, see 'swarmoracle validators \
       resume --help'; restore a cluster of one or two nodes from a backup
-      """),
+      """, .unsafe),
     .abstaining: Row(
       "this node lost its vote journal and abstains in views in which it may have voted",
       """
       do not replace another disk until this clears, which takes seconds if all validators are \
       up; if several lost their journals, see 'swarmoracle validators resume --help'
-      """),
+      """, .unsafe),
     .validatorsMissing: Row(
       "too few validators are reachable to finalize blocks",
       "start the nodes that are down, or fix the network; if they are lost for good, see "
-        + "'swarmoracle swarm recover --help'", retryAfter: 5...60),
+        + "'swarmoracle swarm recover --help'", .unsafe, retryAfter: 5...60),
     .finalityStalled: Row(
       "finality has stalled although enough validators are reachable",
-      "check the validators' health conditions and the network latency between them",
+      "check the validators' health conditions and the network latency between them", .unsafe,
       retryAfter: 5...60),
     .diskLow: Row(
       "the disk is nearly full", "free some disk space before the node starts to reject writes"),
@@ -224,10 +241,10 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       "fix the reported cause, usually low disk space; the snapshot is retried automatically"),
     .rescueAwaited: Row(
       "bundles salvaged by a repair are waiting for lost predecessors",
-      "start the nodes that are down; one of them has the missing bundles", debounce: 10),
+      "start the nodes that are down; one of them has the missing bundles", .unsafe, debounce: 10),
     .memoriesCorrupt: Row(
       "corrupt memories are being fetched again from other replicas",
-      "wait, start any nodes that are down, and check the disk and RAM of this host"),
+      "wait, start any nodes that are down, and check the disk and RAM of this host", .unsafe),
     .embeddingsBehind: Row(
       "the embedding server is failing or lagging, so search uses the built-in embeddings",
       "fix the reported cause; memories are embedded automatically once the server responds"),
@@ -249,6 +266,10 @@ package enum HealthCondition: String, CaseIterable, Sendable {
     .keyRotationFailed: Row(
       "a data key could not be rotated",
       "fix the reported cause; the rotation is retried every minute"),
+    .certificateExpiring: Row(
+      "the API certificate expires within 14 days, or has expired",
+      "replace its files, which the node reads again within 10 s; see 'swarmoracle cluster "
+        + "credentials --help'"),
     .noAdminSocket: Row(
       "the admin socket is unavailable", "fix the reported cause, then restart the node"),
   ]
@@ -272,6 +293,8 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   package var remedy: String { row.remedy }
   /// The effect on `/ready`.
   package var readiness: Readiness { row.readiness }
+  /// Whether it is unsafe to stop another node while the condition is active.
+  package var blocksMaintenance: Bool { readiness != .ready }
   /// The time for which the condition must be present, or absent, before the change is reported.
   package var debounceSeconds: Int { row.debounce }
 

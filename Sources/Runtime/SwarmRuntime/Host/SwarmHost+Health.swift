@@ -173,7 +173,7 @@ extension Logger {
     let defaultLevel: LogLevel =
       switch condition.readiness {
       case .notReady: .error
-      case .ready, .readyWithoutQuorum: .warning
+      case .ready, .unsafe, .readyWithoutQuorum: .warning
       // A normal phase of startup.
       case .noResponse: .info
       }
