@@ -367,8 +367,9 @@ let runtime: [Target] = [
   module(
     "NodeRuntime", in: "Runtime",
     [
-      "AdminSocket", "AgentAPI", "AgentService", "BFTCore", "CausalClocks", "Configuration",
-      "ControlCore", "ControlService", "ControlStorage", "CoordinatorCore", "CoreKit", "Crypto",
+      "AdminSocket", "AgentAPI", "AgentService", "BFTCore", "CausalClocks", "Certificates",
+      "Configuration", "ControlCore", "ControlService", "ControlStorage", "CoordinatorCore",
+      "CoreKit", "Crypto",
       "Encryption", "EventService", "ExecutionCore", "GossipCore", "HTTPClient", "HTTPServer",
       "HandlerKit", "JSONText", "Journal", "LaneStorage", "MembershipCore", "NodeCore",
       "Operations", "Platform", "Primitives", "QUICTransport", "RaftCore", "Reactor", "Records",

@@ -7,6 +7,9 @@ package struct CertificateValidity: Sendable {
   /// The last valid moment, in milliseconds since 1970.
   package let end: UInt64
 
+  /// The time before the end at which operators are warned.
+  package static let warningMilliseconds: UInt64 = 14 * 86_400_000
+
   /// Reads the first certificate of a PEM file; `nil` when it has no readable one.
   package init?(pem: [UInt8]) {
     var (begin, end): (Int64, Int64) = (0, 0)

@@ -53,7 +53,7 @@ package struct LargeBodies: Sendable {
 }
 
 /// A certificate chain and its private key for the server's side of TLS.
-package struct HTTPServerCertificate: Sendable {
+package struct HTTPServerCertificate: Equatable, Sendable {
   /// The chain as PEM text, leaf first.
   package let certificatePEM: [UInt8]
   /// The private key as PEM text.

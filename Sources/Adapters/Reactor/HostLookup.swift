@@ -17,4 +17,10 @@ package enum HostLookup {
     }
     return results
   }
+
+  /// Returns the local address from which this host reaches another; `nil` without a route.
+  package static func source(toward destination: SocketAddress) -> SocketAddress? {
+    var address = destination.kernelAddress
+    return System.sockets.findSource(&address) == 0 ? SocketAddress(address) : nil
+  }
 }

@@ -42,6 +42,9 @@ private final class DatagramSocket: Descriptor {
 
 /// UDP on a healthy local network. Nodes add delay, loss and partitions themselves, as in a drill.
 extension VirtualSockets {
+  /// All machines share the loopback address, so it is its own source.
+  func findSource(_ address: inout cplatform_address) -> Int32 { 0 }
+
   func reserve(_ address: inout cplatform_address, isTCP: Bool, isReusable: Bool) -> Int32 {
     guard let bound = SocketAddress(address).map(kernel.ports.completed) else { return -EINVAL }
     address = bound.kernelAddress

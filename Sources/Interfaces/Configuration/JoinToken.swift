@@ -12,10 +12,12 @@ internal import Wire
 package struct JoinToken: Hashable, SignedValue {
   package static let signatureDomain = SignatureDomain.joinToken
   /// The prefix of all versions, by which scripts recognize join tokens.
-  private static let prefix = "sot1_"
+  package static let prefix = "sot1_"
   /// A legacy prefix of version 2, which is still accepted.
   private static let legacyPrefix = "sot2_"
   package static let textBytesMax = 32_768
+  /// The host in the address of a group invitation, whose nodes have their own (RFC 2606).
+  package static let groupHost = "group.invalid"
   private static let versions: ClosedRange<UInt8> = 1...2
   private static let checksumBytes = 8
 
@@ -38,6 +40,8 @@ package struct JoinToken: Hashable, SignedValue {
   /// Whether it is part of an invitation. No member knows that guest key's secret, so the token is
   /// self-signed, and its address is the new node's.
   package var isInvitation: Bool { introducer.key == guestKey.publicKey }
+  /// Whether it is part of a group invitation.
+  package var isForGroup: Bool { isInvitation && address.host == Self.groupHost }
   package var signer: Digest { introducer.key }
   package var signedDigest: Digest { Blake2b.hash(body, .joinToken) }
   package var isConsistent: Bool { address.port != 0 && !address.isUnspecified }

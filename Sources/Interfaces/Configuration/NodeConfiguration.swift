@@ -14,6 +14,15 @@ package struct NodeConfiguration: Sendable {
   package static let refusedFileName = "join.refused"
   /// The marker file of an initial member whose Raft log has been initialized.
   package static let foundedFileName = "founded"
+  /// The marker file of a node that `node join` has created, and that must ask the cluster before
+  /// it first opens its stores. For an initial member it may hold the operator's answer to whether
+  /// the cluster has run: `yes` or `no`.
+  package static let inquiryFileName = "join.inquiry"
+  /// The marker file of an initial member that has lost its whole directory, and with it the record
+  /// of the swarms in which it has voted.
+  package static let refilledFileName = "refilled"
+  /// The file of a group invitation's signed terms, which an initial member submits.
+  package static let groupFileName = "group.change"
   /// The file of the last known members, one per line.
   package static let peersFileName = "peers"
   /// The file that lists the chains on which the node's key has voted, kept apart from the votes.
@@ -40,9 +49,13 @@ package struct NodeConfiguration: Sendable {
   package let operatorKey: Digest?
   /// The access policy at startup, whose token replaces that of `operatorTokenDigest`.
   package var accessPolicy: AccessPolicy?
+  /// The group invitation that was planned with the cluster, if any.
+  package let plannedGroup: MemberChange?
   private var swarmLocation: String?
 
   package var node: NodeID { nodeKey.node }
+  /// Returns the absolute path of a file in the node's directory.
+  package func path(_ name: String) -> String { Files.resolve(name, in: directory) }
   /// The absolute path of the database directory.
   package var dataDirectory: String { Files.resolve(settings.dataDirectory, in: directory) }
   /// The absolute path of the API's PEM certificate chain.
@@ -54,22 +67,15 @@ package struct NodeConfiguration: Sendable {
     settings.apiTLS.map { Files.resolve($0.privateKey, in: directory) }
   }
 
-  /// Loads a node's directory and checks that its files are consistent. `seeds` are added to those
-  /// of `node.json`, and `host` overrides its advertised host.
+  /// Loads a node's directory and checks that its files are consistent. `adjust` changes the
+  /// settings of `node.json` for this run.
   package init(
-    loading directory: String, seeds: [SeedAddress] = [], advertising host: AdvertisedAddress? = nil
+    loading directory: String, adjust: (inout NodeSettings) throws -> Void = { _ in }
   ) throws {
     let directory = try Files.absolute(directory)
     let path = Files.resolve(NodeSettings.fileName, in: directory)
     var settings = try NodeSettings(contentsOf: path)
-    settings.transportSeeds += seeds.filter { !settings.transportSeeds.contains($0) }
-    if let host {
-      settings.transportAdvertise = host.withPort(settings.transportAdvertise.port)
-      // A name stays valid when the address changes, and the certificate may cover nothing else.
-      if settings.apiAdvertise.numeric != nil || host.numeric == nil {
-        settings.apiAdvertise = host.withPort(settings.apiAdvertise.port)
-      }
-    }
+    try adjust(&settings)
     self.directory = directory
     self.settings = settings
     genesis = try Genesis(contentsOf: Files.resolve(settings.genesisFile, in: directory))
@@ -86,6 +92,7 @@ package struct NodeConfiguration: Sendable {
     joinToken = try joinTokenFile.map { try JoinToken(text: try SecretFile.read($0)) }
     operatorKey = try OperatorKey.pinned(in: directory)
     accessPolicy = try AccessPolicy.stored(in: directory, of: cluster)
+    plannedGroup = try MemberChange.stored(in: directory)
     if !isAdmitted { try checkMembership(path) }
     try checkTLSFiles(path)
     try checkBackup(path)

@@ -107,3 +107,21 @@ extension AccessPolicy {
       "\(directory)/\(Self.fileName)", with: Array("\(Hexadecimal.text(encoded))\n".utf8))
   }
 }
+
+/// An initial member's copy of the group invitation that was planned with its cluster. It has only
+/// the signed terms, and admits nobody by itself.
+extension MemberChange {
+  static func stored(in directory: String) throws -> MemberChange? {
+    let path = Files.resolve(NodeConfiguration.groupFileName, in: directory)
+    guard Files.exists(path) else { return nil }
+    // Every kind of damage has the same remedy.
+    guard let change = try? MemberChange(decoding: Files.read(path)), change.terms.kind == .group
+    else { throw ConfigurationError(source: path, reason: "corrupt; delete it") }
+    return change
+  }
+
+  /// Writes the copy.
+  package func store(in directory: String) throws {
+    try Files.create(Files.resolve(NodeConfiguration.groupFileName, in: directory), encoded)
+  }
+}

@@ -52,6 +52,10 @@ extension NodeHost: MetricSource {
       let count = control.membership.members.count { $0.state == state }
       text.sample(UInt64(count), [("state", "\(state)")])
     }
+    text.family(
+      "swarmoracle_certificate_expiry_timestamp_seconds", .gauge,
+      "Unix time at which the API certificate expires; absent without TLS.")
+    if let end = certificate?.expiresMilliseconds { text.sample(end / 1_000) }
     text.write(fleet.protection)
     writeCompatibilityMetrics(into: &text)
   }

@@ -35,6 +35,8 @@ final class NodeHost {
   let controlStorage: ControlStorage
   /// Set if the node is encrypted.
   var keyRotator: KeyRotator?
+  /// Set if the API uses TLS.
+  var certificate: CertificateWatcher?
   private(set) var core: NodeMachine
   private var effects = NodeEffects()
   /// The previous effects buffer, kept to reuse its allocations.

@@ -72,14 +72,17 @@ package final class NodeProcess {
       }
       return AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
     }
+    let server = try NodeStart.serverConfiguration(
+      configuration, apiConnections: capacity.connections)
     http = try HTTPPump(
-      loop: loop,
-      configuration: NodeStart.serverConfiguration(
-        configuration, apiConnections: capacity.connections),
-      budget: budget, handler: SwarmRouter(main: node.fleet.main.serve(), swarms: node.fleet).handle
+      loop: loop, configuration: server, budget: budget,
+      handler: SwarmRouter(main: node.fleet.main.serve(), swarms: node.fleet).handle
     )
     node.fleet.connections = { [unowned http] in (http.connectionCount, capacity.connections) }
     admin = node.openAdmin()
+    node.certificate = server.tls.map { [unowned http] in
+      CertificateWatcher($0, of: node, serve: { http.replaceCertificate($0) })
+    }
     node.announceSelf()
     node.keyRotator = configuration.masterKey.map {
       KeyRotator(encryption, logger, masterID: $0.id)
@@ -126,19 +129,6 @@ package final class NodeProcess {
     return node
   }
 
-  /// Reads the API's certificate and key again. A pair that is unusable changes nothing.
-  private func reloadCertificate() {
-    var fault = "the files are malformed, or the key does not match the certificate"
-    do {
-      if let pair = try NodeStart.certificate(configuration), http.replaceCertificate(pair) {
-        return logger.log(.info, "certificate reloaded")
-      }
-    } catch {
-      fault = "\(error)"
-    }
-    logger.log(.error, "certificate not reloaded", ["reason": fault])
-  }
-
   /// Attaches the process-wide objects that outlive the node.
   func attach(_ output: LogOutput, _ service: ServiceNotifier?) {
     node.logOutput = output
@@ -163,8 +153,7 @@ package final class NodeProcess {
         "quic": "\(node.links.transport.boundAddresses.map(\.description))",
         "api": "\(configuration.settings.apiListen.host):\(http.port)",
       ])
-    let reload = configuration.settings.apiTLS.map { _ in { [unowned self] in reloadCertificate() }
-    }
+    let reload = node.certificate?.reload
     _ = try TerminationSignals.watch(on: loop, reload: reload) {
       [loop, logger, service = node.service] signal in
 

@@ -38,6 +38,8 @@ package enum NodeProgram {
       let capacity = try NodeProcess.clientCapacity(configuration)
       if let joinToken = configuration.joinToken, !NodeStart.hasJoined(configuration) {
         configuration.accessPolicy = try Joiner(configuration, joinToken, logger).join()
+      } else if configuration.genesis.voter(configuration.node) != nil {
+        try Founder.prepare(configuration, logger)
       }
       let process = try NodeProcess(configuration, logger, capacity)
       process.attach(output, service)

@@ -164,4 +164,6 @@ package enum RequestKind: UInt8 {
   case position = 30
   /// A `ReplicaProbe`. Response: one byte, 1 if it holds.
   case probe = 31
+  /// A question before a node's first start. Response: one `ClusterFacts` frame.
+  case inquire = 32
 }

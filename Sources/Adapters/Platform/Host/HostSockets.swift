@@ -105,6 +105,21 @@ struct HostSockets: Sockets {
     }
   }
 
+  func findSource(_ address: inout cplatform_address) -> Int32 {
+    var length = address.length
+    return withUnsafeMutablePointer(to: &address.bytes) { bytes in
+      let address = UnsafeMutableRawPointer(bytes).assumingMemoryBound(to: sockaddr.self)
+      let type = Int32(SOCK_DGRAM.rawValue | SOCK_CLOEXEC.rawValue)
+      let descriptor = socket(Int32(address.pointee.sa_family), type, 0)
+      guard descriptor >= 0 else { return -errno }
+      defer { _ = close(descriptor) }
+      guard Glibc.connect(descriptor, address, length) == 0,
+        getsockname(descriptor, address, &length) == 0
+      else { return -errno }
+      return 0
+    }
+  }
+
   func resolve(_ host: String) -> [[UInt8]] {
     var hints = addrinfo()
     // Otherwise every address is returned once per socket type.

@@ -65,6 +65,8 @@ package protocol Sockets: Sendable {
   /// Binds a socket only to occupy its address, which is overwritten with the bound one. If it
   /// `isReusable`, connections in TIME_WAIT do not count.
   func reserve(_ address: inout cplatform_address, isTCP: Bool, isReusable: Bool) -> Int32
+  /// Overwrites an address with the local one from which this host would reach it. Sends nothing.
+  func findSource(_ address: inout cplatform_address) -> Int32
   /// Resolves a host name to the bytes of socket addresses. Blocks on DNS.
   func resolve(_ host: String) -> [[UInt8]]
 }

@@ -24,6 +24,9 @@ extension ClusterReport {
 
   private func conditions(of entry: Node) -> [String] {
     guard let status = entry.status else {
+      if let fault = entry.tlsFault {
+        return ["its API certificate is not accepted: \(fault); see 'swarmoracle doctor' there"]
+      }
       guard entry.isAlive else { return [] }
       if isRemoved(entry) { return ["was removed from the cluster; stop it"] }
       let log = Files.resolve(LocalCluster.logName, in: entry.node.dir)

@@ -1,4 +1,5 @@
 package import Configuration
+internal import HTTPClient
 internal import JSONText
 package import ProgramKit
 
@@ -15,6 +16,8 @@ package struct ClusterReport: Sendable {
     package let status: StatusView?
     /// Its response to `GET /v1/control`, if any.
     package let control: ControlView?
+    /// Why its API failed the TLS handshake, if it did.
+    fileprivate(set) var tlsFault: String?
 
     package init(
       node: ClusterFile.Node, isAlive: Bool, status: StatusView?, control: ControlView? = nil,
@@ -162,7 +165,11 @@ package struct ClusterReport: Sendable {
       do {
         response = try client.read("/v1/status")
       } catch {
-        return (listing, APICredentials.areRejected(error) ? error : nil)
+        var node = listing
+        if let failure = error as? HTTPClientError, failure.reason == .tls {
+          node.tlsFault = "\(failure)"
+        }
+        return (node, APICredentials.areRejected(error) ? error : nil)
       }
       // Another node may respond at its address.
       guard let status = try StatusView(ifFromNode: response), status.id == listing.node.id else {
@@ -208,6 +215,16 @@ package struct ClusterReport: Sendable {
     isRemoved(node) ? "removed" : observer(of: node)?.state(of: node)
   }
 
+  /// Whether a node on another host does not respond to this one, but its peers see it alive, as
+  /// behind NAT or outside a Kubernetes cluster.
+  func isKnownOnlyByPeers(_ node: Node) -> Bool {
+    guard node.status == nil, node.tlsFault == nil, node.node.pid == 0, !node.isAlive else {
+      return false
+    }
+    let isConnected = observer(of: node)?.status?.peers.first { $0.id == node.node.id }?.isConnected
+    return memberState(of: node) == "alive" && (isConnected ?? false)
+  }
+
   /// Returns the peer whose view of a node is shown: preferably the leader, then a follower, and
   /// only then a node that cannot reach a majority.
   package func observer(of node: Node) -> Node? {
@@ -237,6 +254,7 @@ package struct ClusterReport: Sendable {
 
   private func stateCell(_ entry: Node) -> Table.Cell {
     if entry.status != nil { return .init("up", .green) }
+    if isKnownOnlyByPeers(entry) { return .init("up, no API", .green) }
     if entry.isAlive { return .init("unresponsive", .yellow) }
     return .init(entry.node.dir.isEmpty ? "unreachable" : "down", .red)
   }
@@ -307,8 +325,12 @@ package struct ClusterReport: Sendable {
       return console.colored(
         doesRemovedNodeRespond ? "no member responds" : "no node responds", .red)
     case true?:
+      let indirect = nodes.count(where: isKnownOnlyByPeers)
+      let note =
+        indirect == 0
+        ? "" : "; peers report \(indirect) more alive, with an API that this host cannot reach"
       return console.colored(
-        "\(subject): roots equal", responding == nodes.count ? .green : .yellow)
+        "\(subject): roots equal\(note)", responding + indirect == nodes.count ? .green : .yellow)
     case false?:
       return console.colored("\(subject): roots differ (replication may be in progress)", .yellow)
     }

@@ -3,6 +3,9 @@ internal import ProgramKit
 
 /// The `cluster status` command, which shows every node's self-reported status in one table.
 struct ClusterStatus {
+  /// The time within which members suspect one that has failed.
+  private static let detectionMilliseconds = 1_500
+
   private let source: ReportSource
   let isWatching: Bool
   let wantsJSON: Bool
@@ -23,6 +26,11 @@ struct ClusterStatus {
       var report = try source.query(after: previous)
       // In later rounds the error may be only a failed handshake with a stopping node.
       if previous == nil, let refusal = report.refusal { throw refusal }
+      if !isWatching, report.nodes.contains(where: report.isKnownOnlyByPeers) {
+        // The peers may not have noticed yet that the node has just failed.
+        SystemClock.pause(milliseconds: Self.detectionMilliseconds)
+        report = try source.query(after: report)
+      }
       // The table matters most when requests fail; the notes then say nothing about `final`.
       if report.spansRegions { report.validators = (try? source.validators()) ?? [] }
       previous = report
@@ -36,8 +44,10 @@ struct ClusterStatus {
       try console.checkWritten()
       guard isWatching else {
         guard let areRootsEqual = report.areRootsEqual else { return ExitStatus.failure }
-        let allRespond = report.nodes.allSatisfy { $0.status != nil || report.isRemoved($0) }
-        return areRootsEqual && allRespond ? ExitStatus.success : ExitStatus.failure
+        let areAllUp = report.nodes.allSatisfy {
+          $0.status != nil || report.isRemoved($0) || report.isKnownOnlyByPeers($0)
+        }
+        return areRootsEqual && areAllUp ? ExitStatus.success : ExitStatus.failure
       }
       if !wantsJSON && !console.isTerminal { console.line() }
       SystemClock.pause(milliseconds: 1_000)

@@ -90,14 +90,13 @@ extension NodeDoctor {
       return CheckResult("certificate", path, ["not a valid PEM certificate"])
     }
     let now = SystemClock.wallMilliseconds
-    let fortnight: UInt64 = 14 * 86_400_000
     let finding: String? =
       if now < dates.begin {
         "not valid yet: check the clock"
       } else if now > dates.end {
-        "expired: replace it and send SIGHUP to the node"
-      } else if dates.end - now < fortnight {
-        "expires within 14 days: replace it and send SIGHUP to the node"
+        "expired: replace it"
+      } else if dates.end - now < CertificateValidity.warningMilliseconds {
+        "expires within 14 days: replace it"
       } else {
         nil
       }

@@ -18,7 +18,7 @@ struct InviteCommands {
       .value("name", "NAME", "name of the new node (default: the next node-N)"),
       .value("api-port", "P", "TCP port of its API (default: that of the members)"),
       .value("expires", "TIME", "lifetime of the invitation, up to 7d (default: 1h)"),
-      .flag("behind-nat", "admit it although members cannot dial it"),
+      .flag("behind-nat", "members cannot dial it; it gets data only as a last resort"),
       .value("tls-name", "HOST", "additional name for its certificate; may be repeated"),
       .value("certificate", "FILE", "its certificate, if the cluster has no private CA"),
       .value("private-key", "FILE", "private key of that certificate"),
@@ -26,7 +26,7 @@ struct InviteCommands {
     ]
 
   private static let add = Subcommand(
-    "member add", group: .node, summary: "Invite a new node", usage: "HOST",
+    "member add", group: .node, summary: "Invite a new node, or several", usage: "HOST",
     details: """
       Writes an invitation for one node, signed with the operator key. Copy it to HOST,
       and run node join there. HOST is the name or address at which peers and clients
@@ -36,18 +36,26 @@ struct InviteCommands {
       Once caught up, the node becomes a voter and a validator, as far as the setting
       failureTolerance needs. Voters are added once three nodes are ready, and validators
       once four are.
+      With --count, one file admits several nodes, each under its host's name, and grants no
+      vote and no validator seat. HOST is then '*.DOMAIN', or omitted if the nodes are reached
+      by address. It lasts 30d by default and up to 820d; the same command renews it.
       """,
     options: options + [
       .value(
         "role", "ROLE", choices: ["voter", "learner", "edge"],
-        "fixed Raft role; the node does not become a validator")
+        "fixed Raft role; the node does not become a validator"),
+      .value("count", "N", "admit up to N nodes with one file (default: group.invitation)"),
     ], positionalMax: 1,
     examples: [
       .init("member add node-2.example", "writes node-2.example.invitation"),
       .init("member add 192.0.2.5 --role edge", "an edge node"),
+      .init("member add --count 20 '*.nodes.example'", "one file for an autoscaling group"),
     ]
   ) { arguments, console in
-    try Self(
+    if arguments.has("count") {
+      return try GroupInviteCommand(OperatorSession(arguments, console)).run()
+    }
+    return try Self(
       host: arguments.argument(0, "HOST"), OperatorSession(arguments, console), replacing: nil
     ).run()
   }
@@ -90,8 +98,7 @@ struct InviteCommands {
     if given.numeric.flatMap(PlannedHost.problem) != nil {
       throw UsageError("HOST is '\(host)': expected an address that other hosts can reach")
     }
-    let current = session.members.filter { !$0.isRemoved }
-    let peers = current.compactMap { AdvertisedAddress($0.transportAddress) }
+    let peers = session.currentMembers.compactMap { AdvertisedAddress($0.transportAddress) }
     if given.isLoopback, !peers.contains(where: \.isLoopback) {
       throw WorkFailure(
         "the members cannot reach \(host); use the address at which they see that host")
@@ -101,24 +108,19 @@ struct InviteCommands {
       throw WorkFailure(
         "the members have loopback addresses, which \(host) cannot reach; see cluster plan")
     }
-    func port(_ address: (MemberView) -> String, _ kind: PortReservation.Kind) throws -> UInt16 {
-      if given.isLoopback { return try PortReservation().reserve(kind) }
-      let ports = Set(
-        current.compactMap { address($0).split(separator: ":").last.flatMap { UInt16($0) } }
-      ).subtracting([0])
-      if ports.count == 1, let common = ports.first { return common }
-      return kind == .udp ? 4_001 : 8_001
+    func port(_ kind: PortReservation.Kind) throws -> UInt16 {
+      given.isLoopback ? try PortReservation().reserve(kind) : session.commonPort(kind)
     }
-    address = given.port == 1 ? given.withPort(try port(\.transportAddress, .udp)) : given
+    address = given.port == 1 ? given.withPort(try port(.udp)) : given
     apiPort = UInt16(
-      try session.arguments.integer(
-        "api-port", in: 1...65_535, default: Int(port(\.apiAddress, .tcp))))
+      try session.arguments.integer("api-port", in: 1...65_535, default: Int(port(.tcp))))
     let stem = (given.port == 1 ? address.host : "\(address.host)-\(address.port)").replacing(
       ":", with: "-")
     file = session.arguments.value("to") ?? "\(stem).invitation"
   }
 
   private var arguments: ArgumentList { session.arguments }
+  private var isBehindNAT: Bool { arguments.has("behind-nat") }
   private var result: String {
     old.map { "\(session.name($0.id)) is replaced and removed; stop it if it runs" }
       ?? "the node has joined"
@@ -129,7 +131,7 @@ struct InviteCommands {
     // The file may be missing, or hold anything; `invite` refuses to overwrite other content.
     let written = file == "-" ? nil : try? Invitation(contentsOf: file)
     let writtenID = written?.id.key.hexadecimal
-    if let earlier = changes.last(where: isEarlierAttempt) {
+    if let earlier = changes.last(where: { isEarlierAttempt($0, inFile: writtenID) }) {
       if earlier.isInProgress, let old, !old.isReachable { try session.declareLost(earlier) }
       if earlier.phase != .invited {
         session.console.error("\(earlier.name) has already joined, at \(earlier.address)")
@@ -145,6 +147,7 @@ struct InviteCommands {
       session.console.error("revoked the earlier invitation for \(earlier.address)")
       changes.removeAll { $0.id == earlier.id }
     }
+    if let member = existingMember { return report(existing: member, changes) }
     let isUsable = changes.contains { $0.phase == .invited && $0.id == writtenID }
     let holdsStaleInvitation = written != nil && !isUsable
     guard file == "-" || !Files.exists(file) || holdsStaleInvitation else {
@@ -153,21 +156,61 @@ struct InviteCommands {
         reason: "already exists; choose another --to"
           + (written == nil ? "" : ", or withdraw its invitation with member revoke"))
     }
-    return try report(invite(named: newName(changes)))
+    return try report(invite(after: changes))
   }
 
-  private func isEarlierAttempt(_ change: MemberChangeView) -> Bool {
-    guard !change.phase.isAbandoned else { return false }
+  private func isEarlierAttempt(_ change: MemberChangeView, inFile id: String?) -> Bool {
+    guard !change.phase.isAbandoned, change.count == nil else { return false }
     guard let old else {
-      return change.kind == .add && change.isInProgress && change.address == address.description
+      guard change.kind == .add, change.isInProgress else { return false }
+      guard isBehindNAT else { return change.address == address.description }
+      // Several machines may be behind one router, so its address does not identify the node.
+      let isInFile = change.phase == .invited && change.id == id
+      return isInFile || change.name == arguments.value("name")
     }
     guard change.kind == .replace, change.leaver == old.id else { return false }
     return change.isInProgress || old.isRemoved
   }
 
+  /// The running member that an earlier run of this command has added, if any.
+  private var existingMember: MemberView? {
+    guard old == nil else { return nil }
+    let name = arguments.value("name")
+    return session.currentMembers.first { member in
+      let hasName = name.map { $0 == member.name } ?? !isBehindNAT
+      return hasName && member.isReachable && member.transportAddress == address.description
+    }
+  }
+
+  private func report(existing member: MemberView, _ changes: [MemberChangeView]) -> Int32 {
+    let name = session.name(member.id)
+    let json: JSONValue =
+      changes.last { $0.node == member.id && $0.kind == .add }?.json ?? [
+        "name": .string(name), "node": .string(member.id), "address": .string("\(address)"),
+        "phase": "done",
+      ]
+    session.console.write(arguments, json, "\(name) is already a member, at \(address)\n")
+    return ExitStatus.success
+  }
+
+  /// Invites the node under the next free name. Commands that run at once choose the same one, and
+  /// the cluster accepts only the first, so each retry means that another has succeeded.
+  private func invite(after known: [MemberChangeView]) throws -> MemberChangeView {
+    var changes = known
+    while true {
+      let name = try newName(changes)
+      do {
+        return try invite(named: name, changes)
+      } catch let refusal as APIRefusal where refusal.status == 409 && !arguments.has("name") {
+        changes = try session.changes()
+        guard try newName(changes) != name else { throw refusal }
+      }
+    }
+  }
+
   private func newName(_ changes: [MemberChangeView]) throws -> String {
     let used =
-      session.members.compactMap(\.name) + changes.filter(\.isInProgress).map(\.name)
+      session.members.compactMap(\.name) + changes.filter { !$0.phase.isAbandoned }.map(\.name)
       + session.target.localNodes.map(\.name)
     let highest =
       used.compactMap { $0.hasPrefix("node-") ? Int32($0.dropFirst(5).prefix { $0 != "@" }) : nil }
@@ -176,7 +219,7 @@ struct InviteCommands {
     try Invitation.check(name: name, source: "--name")
     guard Int(name) == nil else { throw UsageError("--name \(name) would hide node-\(name)") }
     for member in session.members where !member.isRemoved {
-      let hasAddress = member.transportAddress == address.description
+      let hasAddress = !isBehindNAT && member.transportAddress == address.description
       // A successor may take its predecessor's name, and its address once it is down.
       let isReplaced = member.id == old?.id
       let conflicts =
@@ -192,7 +235,8 @@ struct InviteCommands {
     return name
   }
 
-  private func invite(named name: String) throws -> MemberChangeView {
+  private func invite(named name: String, _ changes: [MemberChangeView]) throws -> MemberChangeView
+  {
     let leaver = try old?.nodeID()
     let plan = try session.plan(leaver.map { "?replace=true&leaver=\($0.key.hexadecimal)" } ?? "")
     let role = ControlRole.allCases.first {
@@ -204,19 +248,19 @@ struct InviteCommands {
       old == nil ? .add : .replace, id: invitation.id,
       expiresMilliseconds: invitation.token.expiresMilliseconds)
     terms.name = name
-    terms.address = address.description
+    // The cluster allows one open change for each address, and checks none behind NAT.
+    let isShared = changes.contains { $0.isInProgress && $0.address == address.description }
+    terms.address = isBehindNAT && isShared ? "" : address.description
     terms.leaver = leaver
     terms.role = role
-    terms.isBehindNAT = arguments.has("behind-nat")
+    terms.isBehindNAT = isBehindNAT
     if old != nil {
       terms.seats = plan.seats.map(\.seat)
     } else {
       terms.seats = role == nil ? [.init(on: plan.genesis.chain)] : []
     }
     // The file comes first, so that no registered invitation is without one.
-    if file != "-" {
-      try Files.replace(Files.absolute(file), with: JSONLayout.bytes(invitation.json), mode: 0o600)
-    }
+    if file != "-" { try invitation.write(to: file) }
     let change: MemberChangeView
     do { change = try session.begin(terms, signedWith: plan.key) } catch let refusal as APIRefusal
       where refusal.status < 500
@@ -242,47 +286,11 @@ struct InviteCommands {
       genesis: plan.genesis, address: address, guestSeed: key.seed,
       expiresMilliseconds: SystemClock.wallMilliseconds + UInt64(lifetime),
       checkpoint: plan.checkpoint, signedWith: key)
-    var invitation = Invitation(
-      name: name, token: token, apiPort: apiPort, isEncrypted: plan.isEncrypted)
-    let settings = try session.settings()
-    invitation.access = NodeAccess(
-      closesRegistration: settings.nodeClosesRegistration, closesReads: settings.nodeClosesReads)
-    let peers = session.members.filter { !$0.isRemoved }.map { member in
-      [member.id, member.transportAddress, member.name].compactMap(\.self).joined(separator: " ")
-        + "\n"
-    }
-    invitation.files =
-      try certificate(plan) + [
-        (
-          OperatorKey.pinFileName,
-          Array("\(OperatorKey.text(of: plan.key.signingKey.publicKey))\n".utf8)
-        ),
-        (
-          OperatorToken.hashFileName,
-          OperatorToken.hashFile(of: session.target.credentials.token(for: []) ?? "")
-        ),
-        (NodeConfiguration.peersFileName, Array(peers.joined().utf8)),
-      ]
+    var invitation = Invitation(name: name, token: token, apiPort: apiPort)
+    let hosts = try [address.host] + arguments.values("tls-name").map(PrivateAuthority.host)
+    invitation.files = try session.certificate(for: hosts, plan)
+    try session.complete(&invitation, plan)
     return invitation
-  }
-
-  private func certificate(_ plan: ChangePlan) throws -> ClusterBootstrap.ExtraFiles {
-    let given = try ClusterPlan.readTLS(arguments)
-    let authority = [plan.directory, session.target.directory].compactMap(\.self).first {
-      Files.exists("\($0)/\(PrivateAuthority.keyFileName)")
-    }
-    if given.isEmpty, let authority {
-      return try PrivateAuthority(in: authority).files(
-        for: [address.host] + arguments.values("tls-name").map(PrivateAuthority.host))
-    }
-    let usesTLS = session.members.contains { $0.apiAddress.hasPrefix("https://") }
-    if given.isEmpty, usesTLS {
-      throw UsageError(
-        "the cluster uses TLS, and no \(PrivateAuthority.keyFileName) is beside the "
-          + "operator key: pass --certificate and --private-key"
-      )
-    }
-    return given
   }
 
   private func report(_ change: MemberChangeView) throws -> Int32 {

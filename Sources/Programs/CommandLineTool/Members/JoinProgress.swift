@@ -7,6 +7,16 @@ enum JoinProgress {
   /// The reason why the node has given up.
   struct Refusal: Error, CustomStringConvertible { let description: String }
 
+  /// The state in which a node no longer needs `node join`.
+  enum Outcome {
+    /// An initial member waits for the others, which may be started later.
+    case waiting(String)
+    /// The node is a member.
+    case running
+    /// The change that invited the node has no steps left.
+    case changed(AdminStatusView.OwnChange)
+  }
+
   private static let admissionMilliseconds = 30_000
 
   /// Returns the processes that run a directory's node. One that is not admitted has no admin
@@ -40,10 +50,12 @@ enum JoinProgress {
     return ScreenText.sanitized(String(text.trimmingPrefix(": ")))
   }
 
-  /// Prints the node's progress, and returns its change once that has no steps left.
+  /// Prints the node's progress until it has an outcome. An invited node `hasChange`.
   static func follow(
-    in directory: String, _ process: ProcessIdentity?, milliseconds: Int, _ console: Console
-  ) throws -> AdminStatusView.OwnChange {
+    in directory: String, _ process: ProcessIdentity?, hasChange: Bool, milliseconds: Int,
+    _ console: Console
+  ) throws -> Outcome {
+    let isInitialMember = !Files.exists("\(directory)/\(NodeConfiguration.joinTokenFileName)")
     var backoff = Backoff(milliseconds: milliseconds, delayMin: 50, delayMax: 500)
     var progress = ProgressLines(console)
     let start = SystemClock.milliseconds
@@ -56,7 +68,13 @@ enum JoinProgress {
             + (NodeLog("\(directory)/\(LocalCluster.logName)").lastError ?? "see its log")
         )
       }
-      guard Files.exists("\(directory)/\(NodeConfiguration.joinedFileName)") else {
+      if isInitialMember, Files.exists("\(directory)/\(NodeConfiguration.inquiryFileName)") {
+        guard SystemClock.milliseconds > start + 5_000, let reason = obstacle(in: directory)
+        else { continue }
+        return .waiting(reason)
+      }
+      guard isInitialMember || Files.exists("\(directory)/\(NodeConfiguration.joinedFileName)")
+      else {
         guard SystemClock.milliseconds > start + 3_000 else { continue }
         let reason = obstacle(in: directory) ?? "the node does not run; see its log"
         progress.show(reason)
@@ -65,6 +83,7 @@ enum JoinProgress {
         }
         continue
       }
+      if !hasChange, AdminRequests.isRunning(directory) { return .running }
       guard let change = try ownChange(in: directory) else {
         progress.show("the node is catching up")
         continue
@@ -75,7 +94,7 @@ enum JoinProgress {
       if change.phase == .cancelled {
         throw WorkFailure("the node is a member, but its change was revoked; see member changes")
       }
-      guard change.phase.isInProgress else { return change }
+      guard change.phase.isInProgress else { return .changed(change) }
       progress.show(change.step)
     }
     throw WorkFailure("the node is still joining; run the command again, or see member changes")

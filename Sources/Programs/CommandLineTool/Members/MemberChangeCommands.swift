@@ -37,7 +37,9 @@ enum MemberChangeCommands {
     let node = try session.member(text)
     let result = "\(session.name(node.id)) is drained"
     let earlier = try session.changes().last {
-      $0.isInProgress && $0.kind == .drain && $0.leaver == node.id
+      // The node's replacement may be waiting for the same decision.
+      let isSameTask = $0.kind == .drain || ($0.kind == .replace && arguments.has("force"))
+      return $0.isInProgress && isSameTask && $0.leaver == node.id
     }
     let successor = try arguments.value("to").map(session.member)
     if let earlier {
@@ -224,6 +226,7 @@ enum MemberChangeCommands {
       return matchesLabel || matchesID
     }
     let groups = [
+      named.filter { $0.isInProgress && $0.count != nil && $0.name == text },
       named.filter(\.isInProgress), named.filter { $0.phase == .standby },
       Array(named.suffix(1)),
     ]

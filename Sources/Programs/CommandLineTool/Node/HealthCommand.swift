@@ -1,8 +1,9 @@
-internal import Platform
 internal import Configuration
 internal import HTTPClient
 internal import JSONText
+internal import Platform
 internal import ProgramKit
+internal import ServiceKit
 
 /// The `node health` command: a readiness or liveness check for scripts and container probes.
 enum HealthCommand {
@@ -16,10 +17,9 @@ enum HealthCommand {
       --dir, the command connects on this host to the address in node.json and, over TLS,
       trusts the node's own certificate.
 
-      If the output is just "ready", it is safe to move on to the next node: this one has
-      caught up on the lanes, the Raft log, its votes and its memories. Memories that are
-      lost on all nodes, and orphaned swarms, are reported on standard error and do not
-      affect the result.
+      If the output is just "ready", it is safe to stop the next node, as with /ready?safe=1:
+      this one has caught up on the lanes, the Raft log, its votes, its memories and its
+      swarms. Conditions that do not affect that are reported on standard error.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "node directory"),
@@ -60,7 +60,8 @@ struct HealthEndpoint {
 
   init(ofNodeIn directory: String) throws {
     let directory = try Files.absolute(directory)
-    let settings = try NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
+    var settings = try NodeSettings(contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
+    settings.listenBehindCloudNAT()
     url = settings.localAPIURL
     isNodeCertificate = true
     certificate = settings.apiTLS.map { Files.resolve($0.certificate, in: directory) }
@@ -76,7 +77,7 @@ struct HealthEndpoint {
   }
 
   /// Sends one request, and returns whether the node is healthy, with details. `warning` receives
-  /// the conditions that waiting does not resolve.
+  /// the conditions that do not block maintenance.
   func probe(
     isLive: Bool, milliseconds: Int, warning: (String) -> Void
   ) -> (isHealthy: Bool, text: String) {
@@ -131,10 +132,11 @@ struct HealthEndpoint {
     }
     var names: [String] = []
     for condition in conditions {
-      if condition.name == "memories-lost" || condition.name == "swarms-orphaned" {
-        warning("\(condition.name): \(condition.reason)")
-      } else {
+      // A condition of a later release may be a reason to wait.
+      if HealthCondition(rawValue: condition.name)?.blocksMaintenance ?? true {
         names.append(condition.name)
+      } else {
+        warning("\(condition.name): \(condition.reason)")
       }
     }
     return names.isEmpty ? "" : ", with health conditions: \(names.joined(separator: ", "))"

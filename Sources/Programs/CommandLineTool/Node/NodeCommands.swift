@@ -19,17 +19,6 @@ enum NodeCommands {
     ]
   }
 
-  private static let seedsOption = Option.value(
-    "seeds", "HOST:PORT,…", "peer addresses to try if the known ones have changed")
-
-  private static func seeds(_ arguments: ArgumentList) throws -> [SeedAddress] {
-    do throws(SeedAddress.ParseError) {
-      return try SeedAddress.list(arguments.values("seeds").joined(separator: ","))
-    } catch {
-      throw UsageError("--seeds contains '\(error.text)': \(SeedAddress.expectation)")
-    }
-  }
-
   private static let initialize = Subcommand(
     "node init", group: .node,
     summary: "Create a node directory with a key, configuration and token",
@@ -44,7 +33,7 @@ enum NodeCommands {
       .value("cluster", "NAME", "display name of the new cluster (default: swarm)"),
       .value("listen", "ADDRESS", "listen address for peers (default: 127.0.0.1:4001)"),
       .value("advertise", "ADDRESS", "address advertised to peers (default: same as --listen)"),
-      seedsOption,
+      StartOptions.seedsOption,
       .value("api", "ADDRESS", "listen address of the API (default: 127.0.0.1:8001)"),
       .value(
         "api-advertise", "ADDRESS", "API address advertised to clients (default: same as --api)"),
@@ -114,7 +103,7 @@ enum NodeCommands {
       name: arguments.value("name") ?? "node", transport: listen, api: api)
     settings.transportAdvertise = try advertised("advertise", arguments, listen)
     settings.apiAdvertise = try advertised("api-advertise", arguments, api)
-    settings.transportSeeds = try seeds(arguments)
+    settings.transportSeeds = try StartOptions.seeds(arguments)
     settings.masterKeyFile = try arguments.value("master-key").map(Files.absolute)
     if arguments.has("secure") { settings.access = .closed }
     // Validates the settings as the loader will, before anything is written.
@@ -178,9 +167,8 @@ enum NodeCommands {
       "node start", group: .node, summary: "Run a node in the foreground",
       details: "SIGTERM or Ctrl-C stops the node gracefully. It logs to standard error.",
       options: [
-        .value("dir", letter: "d", "DIR", "node directory"), seedsOption,
-        .value(
-          "advertise", "HOST", "this host's current address for peers (default: from node.json)"),
+        .value("dir", letter: "d", "DIR", "node directory"), StartOptions.seedsOption,
+        StartOptions.advertiseOption,
       ],
       examples: [
         Subcommand.Example("node start --dir n1", "run the node in n1"),
@@ -188,35 +176,8 @@ enum NodeCommands {
           "node start --dir n1 --seeds node-2:4001,node-3:4001", "after all addresses changed"),
       ]
     ) { arguments, _ in
-      let node = try NodeConfiguration(
-        loading: try arguments.required("dir"), seeds: try seeds(arguments),
-        advertising: try host(arguments))
-      try checkAdvertisedAddress(of: node)
-      return runNode(node)
+      runNode(try StartOptions(arguments).load(arguments.required("dir")))
     }
-  }
-
-  /// Parses the host of `--advertise`; the port is a placeholder.
-  private static func host(_ arguments: ArgumentList) throws -> AdvertisedAddress? {
-    try arguments.value("advertise").map { text in
-      guard let host = AdvertisedAddress(text, defaultPort: 1), host.port == 1, !host.isUnspecified
-      else {
-        throw UsageError(
-          "--advertise is '\(text)': expected the name or address of this host, such as 192.0.2.1")
-      }
-      return host
-    }
-  }
-
-  /// Rejects a loopback address for an initial member whose address is not in the genesis.
-  private static func checkAdvertisedAddress(of node: NodeConfiguration) throws {
-    let advertised = node.settings.transportAdvertise
-    let isFoundByName = node.genesis.voter(node.node)?.isDiscoveredBySeed ?? false
-    guard isFoundByName, advertised.isLoopback, node.genesis.voters.count > 1 else { return }
-    throw ConfigurationError(
-      source: Files.resolve(NodeSettings.fileName, in: node.directory),
-      key: "transport.advertise", value: "\"\(advertised)\"",
-      reason: "no other host can connect to this address; start the node with --advertise HOST")
   }
 
   private static let joinToken = Subcommand(

@@ -14,9 +14,14 @@ struct ClusterPlan {
   let authority: PrivateAuthority?
   /// Whether the plan was made with `--secure`.
   let isSecure: Bool
+  /// The release of the Helm chart, if the members are its pods.
+  let helm: HelmRelease?
+  /// The further names in every certificate.
+  private let tlsNames: [String]
 
-  init(_ arguments: ArgumentList, hosts names: [String]) throws {
-    let isByName = arguments.has("by-name")
+  init(_ arguments: ArgumentList, hosts names: [String], helm: HelmRelease? = nil) throws {
+    let isByName = arguments.has("by-name") || helm != nil
+    let isSecure = arguments.has("secure") || helm != nil
     let port = try ClusterPlan.port("port", arguments, default: 4_001)
     let apiPort = try ClusterPlan.port("api-port", arguments, default: 8_001)
     let hosts = try ClusterPlan.hosts(names, port: port, isByName: isByName)
@@ -31,12 +36,14 @@ struct ClusterPlan {
     if let wildcard, !isByName, wildcard.contains(":") != endpoints[0].isIPv6 {
       throw UsageError("--listen \(wildcard) does not accept connections to \(endpoints[0].host)")
     }
-    let (authority, files) = try ClusterPlan.certify(hosts, endpoints, arguments)
-    let isSecure = arguments.has("secure")
+    let tlsNames = try arguments.values("tls-name").map(PrivateAuthority.host)
+    let (authority, files) = try ClusterPlan.certify(
+      hosts, endpoints, tlsNames, isSecure: isSecure, arguments)
     let settings = zip(1..., endpoints).map { index, address in
       let listen = wildcard.flatMap { NetworkAddress(host: $0, port: address.port) } ?? address
       var settings = NodeSettings(
-        name: "node-\(index)", transport: listen, api: listen.withPort(apiPort))
+        name: helm?.pods[index - 1] ?? "node-\(index)", transport: listen,
+        api: listen.withPort(apiPort))
       let named = AdvertisedAddress("\(hosts[index - 1].seed)") ?? AdvertisedAddress(address)
       settings.transportAdvertise = isByName ? AdvertisedAddress(address) : named
       settings.apiAdvertise = named.withPort(apiPort)
@@ -51,9 +58,12 @@ struct ClusterPlan {
       }
       return settings
     }
-    (self.hosts, self.isByName, self.isSecure, self.authority) = (
-      hosts, isByName, isSecure, authority
-    )
+    self.hosts = hosts
+    self.isByName = isByName
+    self.isSecure = isSecure
+    self.authority = authority
+    self.helm = helm
+    self.tlsNames = tlsNames
     let name = arguments.value("cluster") ?? "swarm"
     try Name.check(name, key: "", source: "--cluster")
     bootstrap = ClusterBootstrap(
@@ -75,12 +85,16 @@ struct ClusterPlan {
       try Files.create(
         Files.resolve(OperatorToken.hashFileName, in: location), token.hashFile, mode: 0o600)
     }
-    if archives {
+    let invitation = try helm?.invite(
+      file, tlsNames: tlsNames,
+      certificate: { try authority?.files(for: $0) ?? bootstrap.files[0] }, in: location)
+    if archives || helm != nil {
       for node in file.nodes {
         try DirectoryArchive.write(node.dir, to: "\(node.dir).tar")
         try Files.removeTree(node.dir)
       }
     }
+    if let invitation { try helm?.writeValues(file, invitation, in: location) }
     for (index, location) in endpoints.enumerated() {
       (file.nodes[index].api, file.nodes[index].quic) = location
     }
@@ -130,11 +144,11 @@ struct ClusterPlan {
 
   /// The TLS files of each member, given or issued by a new CA; none without TLS.
   private static func certify(
-    _ hosts: [PlannedHost], _ endpoints: [NetworkAddress], _ arguments: ArgumentList
+    _ hosts: [PlannedHost], _ endpoints: [NetworkAddress], _ names: [String], isSecure: Bool,
+    _ arguments: ArgumentList
   ) throws -> (authority: PrivateAuthority?, files: [ClusterBootstrap.ExtraFiles]) {
     let userFiles = try readTLS(arguments)
-    let names = try arguments.values("tls-name").map(PrivateAuthority.host)
-    guard arguments.has("secure"), userFiles.isEmpty else {
+    guard isSecure, userFiles.isEmpty else {
       guard names.isEmpty else {
         throw UsageError("--tls-name requires --secure and cannot be used with --certificate")
       }

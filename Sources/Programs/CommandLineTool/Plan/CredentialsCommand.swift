@@ -13,21 +13,26 @@ enum CredentialsCommand {
       Creates a directory with api.crt and api.key for one node's names and addresses,
       plus ca.crt and operator.hash. For a joining node, pass it to node init
       --credentials. To renew a certificate, copy api.crt and api.key into the node
-      directory and send the node SIGHUP.
+      directory; the node reads them within 10 s, or at once after SIGHUP.
+      If the CA's key is lost, --new-ca first creates another. ca.crt then has both CAs:
+      give it to the clients before you renew the nodes' certificates.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "plan directory (default: ./plan)"),
-      .value("to", "DIR", "output directory to create"), .output,
+      .value("to", "DIR", "output directory to create"),
+      .flag("new-ca", "replace a lost ca.key; takes no HOST"), .output,
     ], positionalMax: .max,
     examples: [
       Subcommand.Example(
-        "cluster credentials 192.0.2.5 node-5.example --to n5.tls", "for a fifth node")
+        "cluster credentials 192.0.2.5 node-5.example --to n5.tls", "for a fifth node"),
+      Subcommand.Example("cluster credentials --new-ca", "after ca.key was lost"),
     ]
   ) { arguments, console in
+    let plan = arguments.value("dir") ?? PlanCommand.defaultDirectory
+    if arguments.has("new-ca") { return try replaceAuthority(in: plan, arguments, console) }
     _ = try arguments.argument(0, "the node's HOST")
     let hosts = try arguments.positional.map(PrivateAuthority.host)
     let target = try arguments.required("to")
-    let plan = arguments.value("dir") ?? PlanCommand.defaultDirectory
     let files = try PrivateAuthority(in: plan).files(for: hosts)
     let token = try OperatorToken(contentsOf: Files.resolve(OperatorToken.fileName, in: plan))
     guard !Files.exists(target) else {
@@ -40,6 +45,29 @@ enum CredentialsCommand {
     console.write(
       arguments, ["dir": .string(target)],
       "\(target) contains the credentials for \(hosts.joined(separator: ", "))\n")
+    return ExitStatus.success
+  }
+
+  private static func replaceAuthority(
+    in plan: String, _ arguments: ArgumentList, _ console: Console
+  ) throws -> Int32 {
+    guard arguments.positional.isEmpty, !arguments.has("to") else {
+      throw UsageError("--new-ca takes no HOST and no --to; issue the certificates afterwards")
+    }
+    let key = Files.resolve(PrivateAuthority.keyFileName, in: plan)
+    guard !Files.exists(key) else {
+      throw ConfigurationError(
+        source: key, reason: "the CA is not lost; if it has leaked, delete it")
+    }
+    guard !Files.exists(Files.resolve(NodeSettings.fileName, in: plan)) else {
+      throw UsageError("--dir is a node's directory, and no node may hold the CA's key")
+    }
+    try Files.makeDirectory(plan, mode: 0o700)
+    try PrivateAuthority().write(in: plan)
+    let bundle = Files.resolve(APICredentials.authorityFileName, in: plan)
+    console.write(
+      arguments, ["caFile": .string(bundle)],
+      "Keep \(key) secret. Give \(bundle) to all clients, then renew each node's certificate.\n")
     return ExitStatus.success
   }
 }

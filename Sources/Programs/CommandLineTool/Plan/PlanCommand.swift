@@ -38,10 +38,11 @@ enum PlanCommand {
       boot, registration requires the operator token and reads require a token. Nodes
       store only the hash of the operator token, and encrypt their data, each with its own
       key from the directory master-keys.
+      With --helm, the plan also has values.json for the chart in configs/helm.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "output directory (default: ./\(defaultDirectory))")
-    ] + memberOptions + ArchivedState.options, positionalMax: .max,
+    ] + memberOptions + [HelmRelease.option] + ArchivedState.options, positionalMax: .max,
     examples: [
       Subcommand.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "four initial members, in ./plan"),
@@ -50,14 +51,15 @@ enum PlanCommand {
       Subcommand.Example(
         "cluster plan --by-name --archives swarm-0.peers swarm-1.peers swarm-2.peers",
         "for containers"),
+      Subcommand.Example("cluster plan --helm swarmoracle", "for the Helm chart"),
       Subcommand.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 --from backups",
         "restore a lost cluster from backups"),
     ]
   ) { arguments, console in
-    try run(
-      ClusterPlan(arguments, hosts: arguments.positional), from: ArchivedState(arguments),
-      arguments, console)
+    let helm = try HelmRelease(arguments)
+    let plan = try ClusterPlan(arguments, hosts: helm?.hosts ?? arguments.positional, helm: helm)
+    return try run(plan, from: ArchivedState(arguments), arguments, console)
   }
 
   static func run(

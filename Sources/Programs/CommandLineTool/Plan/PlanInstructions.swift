@@ -17,6 +17,7 @@ struct PlanInstructions {
   }
 
   func text(_ console: Console) -> String {
+    if let helm = plan.helm { return helm.instructions(file, in: directory) }
     var table = Table([("NODE", .left), ("PEERS (UDP)", .left), ("API (TCP)", .left)])
     for node in file.nodes {
       table.append([.init("node-\(node.index)"), .init(node.quic), .init(node.api)])

@@ -11,10 +11,17 @@ struct PrivateAuthority {
   static let keyFileName = "ca.key"
   /// The names of a node's certificate and key in its directory.
   static let tlsFiles = NodeSettings.TLSFiles(certificate: "api.crt", privateKey: "api.key")
+  /// The files that `files(for:)` returns.
+  static let fileNames = [
+    tlsFiles.certificate, tlsFiles.privateKey, APICredentials.authorityFileName,
+  ]
+  private static let certificateEnd = "-----END CERTIFICATE-----"
   /// Every certificate names these too, for probes on the node's host and for forwarded ports.
   private static let loopback = ["localhost", "127.0.0.1", "::1"]
 
   private let authority: CertifiedKey
+  /// The certificates of the CAs that it has replaced, which clients trust as well.
+  private var predecessors = ""
 
   /// Generates a CA.
   init() throws {
@@ -29,20 +36,22 @@ struct PrivateAuthority {
     guard Files.exists(key) else {
       throw ConfigurationError(
         source: key,
-        reason: "no such file; cluster plan --secure creates a CA only without --certificate")
+        reason: "no such file; cluster plan --secure creates a CA only without --certificate, and "
+          + "cluster credentials --new-ca replaces a lost one")
     }
-    let certificate = try Files.readText(
-      Files.resolve(APICredentials.authorityFileName, in: directory))
-    authority = CertifiedKey(
-      certificate: String(decoding: certificate, as: UTF8.self),
-      privateKey: try SecretFile.read(key))
+    let bundle = try Files.readText(Files.resolve(APICredentials.authorityFileName, in: directory))
+    let text = String(decoding: bundle, as: UTF8.self)
+    let end = text.firstRange(of: Self.certificateEnd)?.upperBound ?? text.endIndex
+    authority = CertifiedKey(certificate: text[..<end] + "\n", privateKey: try SecretFile.read(key))
+    predecessors = String(text[end...].drop(while: \.isWhitespace))
   }
 
-  /// Writes the CA's certificate and key.
+  /// Writes the CA's key, which must not exist yet, and puts its certificate before those that the
+  /// directory has.
   func write(in directory: String) throws {
-    try Files.create(
-      Files.resolve(APICredentials.authorityFileName, in: directory),
-      Array(authority.certificate.utf8))
+    let bundle = Files.resolve(APICredentials.authorityFileName, in: directory)
+    let earlier = Files.exists(bundle) ? try Files.readText(bundle) : []
+    try Files.replace(bundle, with: Array(authority.certificate.utf8) + earlier)
     try Files.create(
       Files.resolve(Self.keyFileName, in: directory), Array(authority.privateKey.utf8), mode: 0o600)
   }
@@ -60,12 +69,18 @@ struct PrivateAuthority {
       // With the CA in the chain, `node health` can verify the node by this file alone.
       (Self.tlsFiles.certificate, Array((server.certificate + authority.certificate).utf8)),
       (Self.tlsFiles.privateKey, Array(server.privateKey.utf8)),
-      (APICredentials.authorityFileName, Array(authority.certificate.utf8)),
+      (APICredentials.authorityFileName, Array((authority.certificate + predecessors).utf8)),
     ]
   }
 
-  /// Reads a DNS name or an IP address, with or without a port.
+  /// Reads a DNS name, a wildcard or an IP address, with or without a port.
   static func host(_ text: String) throws -> String {
+    if text.hasPrefix("*."),
+      let domain = AdvertisedAddress(String(text.dropFirst(2)), defaultPort: 1),
+      domain.numeric == nil
+    {
+      return "*.\(domain.host)"
+    }
     let host =
       NetworkAddress(host: text, port: 1)?.host
       ?? (SeedAddress(text) ?? SeedAddress("\(text):1"))?.host

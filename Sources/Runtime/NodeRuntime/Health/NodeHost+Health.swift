@@ -2,6 +2,7 @@ internal import AgentAPI
 internal import AgentService
 internal import CausalClocks
 internal import Configuration
+internal import ControlCore
 internal import CoreKit
 internal import MembershipCore
 internal import NodeCore
@@ -35,6 +36,7 @@ extension NodeHost {
       fleet.protectionMonitor.poll()
       memberDuties.perform()
       trust.preservePolicy()
+      certificate?.poll()
       links.resolveNames()
       notifyServiceManager()
       scheduleHealthCheck()
@@ -99,6 +101,7 @@ extension NodeHost {
     }
     if let reason = keyRotator?.masterKeyFault { findings.append((.masterKeyMissing, reason)) }
     if let reason = keyRotator?.failure { findings.append((.keyRotationFailed, reason)) }
+    if let reason = certificate?.warning { findings.append((.certificateExpiring, reason)) }
     if let reason = healthMonitor.adminFault { findings.append((.noAdminSocket, reason)) }
     return findings
   }
@@ -131,6 +134,7 @@ extension NodeHost {
     }
     if let reason = brokenLinks { findings.append((.linkBroken, reason)) }
     if let reason = olderMembers { findings.append((.oldMembers, reason)) }
+    if main.isOpen, let step = memberDuties.takeover { findings.append((.takingOver, step)) }
     let lagging = main.isOpen ? fleet.swarmsBehind : []
     if !lagging.isEmpty {
       findings.append(
@@ -150,10 +154,13 @@ extension NodeHost {
   }
 
   private var brokenLinks: String? {
-    guard links.isUp else { return nil }
-    let name = { [links] (key: PeerKey) in links.names[NodeID(key: key)] ?? key.short }
-    let routes = links.transport.relayedPeers.filter { links.isReachable(NodeID(key: $0.peer)) }
-    let texts = routes.map { "\(name($0.peer)) (relayed by \(name($0.relay)))" }
+    var routes = links.relayedMembers
+    guard !routes.isEmpty else { return nil }
+    // Two members behind NAT cannot dial each other, so their relay is no fault.
+    let behindNAT = core.control.state.membersBehindNAT
+    if behindNAT.contains(configuration.node) { routes.removeAll { behindNAT.contains($0.member) } }
+    let name = { [links] (member: NodeID) in links.names[member] ?? member.key.short }
+    let texts = routes.map { "\(name($0.member)) (relayed by \(name($0.relay)))" }
     return texts.isEmpty
       ? nil : "no direct link between \(configuration.settings.name) and \(NodeHost.list(texts))"
   }

@@ -18,6 +18,10 @@ final class ProtectionMonitor {
     .copyLost, .dataLost, .finalityHalted, .ledgerDiffers, .backupLate, .backupIncomplete,
     .swarmsOrphaned,
   ]
+  /// The conditions of a node that may lack data which is placed on it.
+  private static let gaps: [HealthCondition] = [
+    .catchingUp, .memoriesBehind, .memoriesUnavailable, .memoriesCorrupt, .swarmsBehind, .copyLost,
+  ]
   private static let cacheTime = TimeSpan.milliseconds(200)
   /// The members that are polled per second, which bounds the cost in a large cluster.
   private static let pollsMax = 4
@@ -44,6 +48,7 @@ final class ProtectionMonitor {
       if node.links.isReachable(member.node) { cluster.reachable.insert(member.node) }
     }
     cluster.voters = node.voters
+    cluster.hasLeader = !fleet.main.lastConditions.contains { $0.condition == .noLeader }
     cluster.nowMilliseconds = node.wallMilliseconds
     let swarms = ([nil] + state.swarms).map { SwarmProtection($0, in: cluster) }
     cache = (swarms, state.swarmsChanged, now + Self.cacheTime)
@@ -54,6 +59,13 @@ final class ProtectionMonitor {
     var report = ProtectionReport()
     report.makesBackups = node.configuration.settings.backup != nil
     report.hasMasterKey = node.configuration.masterKey != nil
+    report.hasAllData =
+      node.main.isOpen && fleet.main.catchUp.isCaughtUp
+      && !fleet.main.lastConditions.contains { Self.gaps.contains($0.condition) }
+    report.lacksRaftVote = !node.withMachine { $0.control.hasVote }
+    if node.commandVersion >= ChangeTerms.groupVersion {
+      report.relayedPeers = node.links.relayedMembers.map(\.member)
+    }
     report.operatorKey = node.trust.pinnedKey ?? .zero
     report.policySerial = node.trust.policy?.serial ?? 0
     for hosted in fleet.hosted {

@@ -22,9 +22,14 @@ final class MemberDuties {
     case catchingUp
     case step(ControlOperation)
     case consent(ChainID)
+    case checkingReplicas(NodeID)
+    case submittingGroup
 
     var isStep: Bool { if case .step = self { true } else { false } }
   }
+
+  /// The time between two checks of a lost node's spaces, each of which reads all spaces.
+  private static let coverageInterval = TimeSpan.seconds(3)
 
   private unowned let node: NodeHost
   private var runningTasks: Set<Task> = []
@@ -36,16 +41,38 @@ final class MemberDuties {
   /// The changes whose keys each chain has retired.
   private var retired: [ChainID: Set<NodeID>] = [:]
 
-  init(of node: NodeHost) { self.node = node }
+  /// The group invitation that was planned with the cluster, until the cluster has one.
+  private var plannedGroup: MemberChange?
+  /// The last check of whether the spaces of each lost node of a group have other replicas.
+  private var coverage: [NodeID: (isCovered: Bool, at: Instant)] = [:]
 
-  /// The change that invited this node.
-  var ownChange: MemberChange? { changes.last { $0.enrollment?.node == node.configuration.node } }
+  init(of node: NodeHost) {
+    self.node = node
+    plannedGroup = node.configuration.plannedGroup
+  }
+
+  /// The change that invited this node. One that replaces several nodes has several.
+  var ownChange: MemberChange? {
+    let own = changes.filter { $0.enrollment?.node == node.configuration.node }
+    return own.first { $0.phase == .joined } ?? own.first(where: \.isInProgress) ?? own.last
+  }
+
+  /// The step that this node's replacement of another is at, while that is in progress.
+  var takeover: String? {
+    guard let change = ownChange, change.terms.kind == .replace, change.isInProgress else {
+      return nil
+    }
+    return reconciler.step(of: change).text
+  }
 
   private var changes: [MemberChange] { node.withMachine { $0.control.state.memberChanges } }
 
   func perform() {
     // A node that replays the Raft log passes through changes that were revoked since.
-    guard !changes.isEmpty, node.main.isOpen, node.fleet.main.catchUp.isCaughtUp else { return }
+    guard node.main.isOpen, node.fleet.main.catchUp.isCaughtUp else { return }
+    submitPlannedGroup()
+    guard !changes.isEmpty else { return }
+    checkCoverage()
     if let change = ownChange, change.phase == .joined { reportWhenCaughtUp(change) }
     let manual = node.fleet.hosted.filter(needsConsent).map(\.swarm)
     retired = retired.filter { entry in manual.contains { $0.setup.chain == entry.key } }
@@ -79,6 +106,35 @@ final class MemberDuties {
   }
 
   private func end(_ task: Task) { runningTasks.remove(task) }
+
+  // MARK: Groups
+
+  private func submitPlannedGroup() {
+    guard let group = plannedGroup, node.commandVersion >= ChangeTerms.groupVersion else { return }
+    // A revoked or renewed invitation must not come back with a member that has lost its disk.
+    guard !changes.contains(where: { $0.terms.kind == .group }) else { return plannedGroup = nil }
+    guard runningTasks.insert(.submittingGroup).inserted else { return }
+    node.fleet.propose(.member(.begin(group))) { [self] _ in end(.submittingGroup) }
+  }
+
+  /// The nodes of groups that are being replaced.
+  private var groupLeavers: [NodeID] {
+    changes.filter { $0.isOfGroup && $0.isInProgress }.compactMap(\.terms.leaver)
+  }
+
+  private func checkCoverage() {
+    let leavers = groupLeavers
+    let now = node.moment.instant
+    coverage = coverage.filter { leavers.contains($0.key) }
+    for leaver in leavers {
+      if let last = coverage[leaver], now < last.at + Self.coverageInterval { continue }
+      guard runningTasks.insert(.checkingReplicas(leaver)).inserted else { continue }
+      node.main.checkReplicas(without: leaver) { [self] isCovered in
+        end(.checkingReplicas(leaver))
+        coverage[leaver] = (isCovered, node.moment.instant)
+      }
+    }
+  }
 
   // MARK: The leader
 
@@ -193,7 +249,9 @@ extension MemberDuties: MembershipBackend {
     var reconciler = MemberReconciler(control, main: main, at: node.moment)
     reconciler.wallMilliseconds = node.wallMilliseconds
     reconciler.untrusted = Set(changes.filter { !$0.isFinished && isUntrusted($0) }.map(\.id))
+    reconciler.soleReplicas = Set(groupLeavers.filter { !(coverage[$0]?.isCovered ?? false) })
     for member in node.members {
+      if !(reports[member.node]?.hasAllData ?? false) { reconciler.incomplete.insert(member.node) }
       reconciler.names[member.node] = member.name
       if member.role != nil, node.links.isReachable(member.node) {
         reconciler.reachable.insert(member.node)

@@ -15,20 +15,27 @@ internal import Telemetry
 internal import Wire
 
 /// The admission of new nodes. A join token or an invitation admits only the first node that uses
-/// it. That node may retry, since it cannot know whether it was admitted if the response is lost.
+/// it, unless it is for a group. A node may retry, since it cannot know whether it was admitted if the response is lost.
 extension NodeHost {
-  private typealias Reply = (AdmissionReply) -> Void
+  typealias Reply = (AdmissionReply) -> Void
+
+  /// The requests that are processed at once. Each may hold a thread for a second.
+  private static let admissionsMax = 32
 
   /// Verifies a join request. A request of an earlier release has no enrollment, and gets no
   /// reason.
   func admit(_ body: [UInt8], hasEnrollment: Bool, _ id: RequestID) {
     let request: JoinRequest
     var enrollment: Enrollment?
+    var name: String?
     do throws(WireError) {
       guard body.count <= JoinRequest.bytesMax else { throw .overLimit }
       var cursor = WireCursor()
       request = try JoinRequest(from: body.span.bytes, at: &cursor)
       if hasEnrollment { enrollment = try Enrollment(from: body.span.bytes, at: &cursor) }
+      if hasEnrollment, cursor.offset < body.count {
+        name = try cursor.readText(body.span.bytes, limit: Name.bytesMax)
+      }
       try cursor.expectEnd(body.span.bytes)
     } catch {
       return links.rejectRequest(id, "\(error)")
@@ -41,11 +48,17 @@ extension NodeHost {
     guard request.announcement.validate() == nil else {
       return links.rejectRequest(id, "its addresses are malformed")
     }
-    guard admissions.insert(request.guest).inserted else {
+    let isForGroup =
+      withMachine { $0.control.state.memberChange(request.guest)?.terms.kind } == .group
+    guard isForGroup == (name != nil), name.map(Name.isValid) ?? true else {
+      return links.rejectRequest(id, "its name does not fit the invitation")
+    }
+    let applicant = isForGroup ? request.node : request.guest
+    guard admissions.count < Self.admissionsMax, admissions.insert(applicant).inserted else {
       return respond(.deferred("an earlier request is still being processed"), hasEnrollment, id)
     }
-    admit(request, enrollment, from: connection.address) { [unowned self] in
-      admissions.remove(request.guest)
+    admit(request, enrollment, name: name, from: connection.address) { [unowned self] in
+      admissions.remove(applicant)
       respond($0, hasEnrollment, id)
     }
   }
@@ -61,7 +74,7 @@ extension NodeHost {
   }
 
   private func admit(
-    _ request: JoinRequest, _ enrollment: Enrollment?, from source: SocketAddress,
+    _ request: JoinRequest, _ enrollment: Enrollment?, name: String?, from source: SocketAddress,
     _ reply: @escaping Reply
   ) {
     let change = withMachine { $0.control.state.memberChange(request.guest) }
@@ -90,6 +103,7 @@ extension NodeHost {
     }
     checkAddress(of: request, from: source, change) { [unowned self] fault in
       if let fault { return reply(.deferred(fault)) }
+      if let name { return admit(request, enrollment, named: name, to: change.id, reply) }
       commit(.member(.enroll(change.id, enrollment, at: wallMilliseconds)), reply) {
         [unowned self] in
         // The reconciler gives an invited node its role once it has caught up.
@@ -107,8 +121,9 @@ extension NodeHost {
     completion: @escaping (String?) -> Void
   ) {
     guard !change.terms.isBehindNAT, change.enrollment == nil else { return completion(nil) }
-    guard request.transportAddress == change.terms.address,
-      let target = SeedAddress(change.terms.address)
+    let isForGroup = change.terms.kind == .group
+    guard isForGroup || request.transportAddress == change.terms.address,
+      let target = SeedAddress(request.transportAddress)
     else {
       return completion(
         "the invitation is for the address \(change.terms.address), not for "
@@ -124,11 +139,13 @@ extension NodeHost {
     } completion: { result in
       let fault: String?
       do { fault = try result.get() } catch { fault = "\(error)" }
+      let remedy =
+        isForGroup
+        ? "pass its address to node join --advertise" : "invite it again under another HOST"
       completion(
         fault.map {
           "peers cannot reach this node at \(target) (\($0)), and its requests come from "
-            + "\(source); fix DNS or the firewall, or invite it again under another HOST or "
-            + "with --behind-nat"
+            + "\(source); fix DNS or the firewall, \(remedy), or invite it with --behind-nat"
         })
     }
   }
@@ -144,7 +161,7 @@ extension NodeHost {
     return .deferred("the member is overloaded")
   }
 
-  private func announce(
+  func announce(
     _ request: JoinRequest, level: WriteLevel, asVoter: Bool, _ reply: @escaping Reply
   ) {
     main.submit([request.announcement], level: level, deadlineMilliseconds: 3_000) {
@@ -162,7 +179,7 @@ extension NodeHost {
     }
   }
 
-  private func commit(
+  func commit(
     _ operation: ControlOperation, _ reply: @escaping Reply, then next: @escaping () -> Void
   ) {
     request {
@@ -172,6 +189,8 @@ extension NodeHost {
         return reply(.deferred("the cluster has no Raft quorum"))
       }
       switch result.outcome {
+      // Another node has taken the name first, and the next attempt says so.
+      case .refused(.member(.conflict)): reply(.deferred("another node is joining under its name"))
       case .refused(.member(let refusal)): reply(.refused("\(refusal)"))
       case .refused(let refusal): reply(.deferred("the cluster rejected it: \(refusal)"))
       default: next()

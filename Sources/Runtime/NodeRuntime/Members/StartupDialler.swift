@@ -13,11 +13,17 @@ final class StartupDialler {
   /// The usable addresses of each name that was looked up.
   private(set) var resolved: [SeedAddress: [SocketAddress]] = [:]
   private let seeds: [SeedAddress]
+  /// Whether the seeds are dialled even while a member is connected.
+  private let alwaysDialsSeeds: Bool
   private let transport: QUICTransport
   private let loop: EventLoop
   private lazy var lookup = NameLookup(loop) { [unowned self] in dial($0, at: $1) }
 
-  init(_ configuration: NodeConfiguration, _ transport: QUICTransport, _ loop: EventLoop) {
+  init(
+    _ configuration: NodeConfiguration, _ transport: QUICTransport, _ loop: EventLoop,
+    alwaysDialsSeeds: Bool = false
+  ) {
+    self.alwaysDialsSeeds = alwaysDialsSeeds
     contacts = KnownPeers.contacts(configuration)
     seeds = configuration.settings.transportSeeds
     self.transport = transport
@@ -45,9 +51,8 @@ final class StartupDialler {
   }
 
   private func poll(withSeeds: Bool) {
-    lookup.resolve(
-      contacts.filter { connections[$0.key] == nil }.flatMap(\.addresses) + (withSeeds ? seeds : [])
-    )
+    let disconnected = contacts.filter { connections[$0.key] == nil }.flatMap(\.addresses)
+    lookup.resolve(disconnected + (withSeeds || alwaysDialsSeeds ? seeds : []))
     loop.schedule(at: loop.now() + Self.intervalNanoseconds) { [weak self] in
       guard let self else { return }
       poll(withSeeds: connections.isEmpty)

@@ -45,6 +45,7 @@ extension PeerLinks {
     if kind == .join || kind == .enroll {
       return node.admit(body, hasEnrollment: kind == .enroll, id)
     }
+    if kind == .inquire { return respond(id, [ClusterFacts(of: node).rawValue]) }
     guard let member else {
       rejectRequest(id, "a non-member may only request to join")
       return

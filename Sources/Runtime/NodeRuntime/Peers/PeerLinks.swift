@@ -1,5 +1,6 @@
 internal import BFTCore
 internal import Configuration
+internal import ControlCore
 internal import CoreKit
 internal import MembershipCore
 internal import NodeCore
@@ -123,6 +124,12 @@ final class PeerLinks: PeerNetwork {
     guard isConnected(member) else { return false }
     let members = node.withMachine { $0.control.membership.members }
     return members.first { $0.node == member }?.state.isPresent ?? false
+  }
+
+  /// The members that are reachable only through a relay.
+  var relayedMembers: [(member: NodeID, relay: NodeID)] {
+    let routes = attachedTransport?.relayedPeers ?? []
+    return routes.map { (NodeID(key: $0.peer), NodeID(key: $0.relay)) }.filter { isReachable($0.0) }
   }
 
   func silence(of member: NodeID) -> TimeSpan? {
@@ -290,6 +297,13 @@ extension PeerLinks: QUICTransportDelegate {
   ) -> Bool {
     let member = NodeID(key: key)
     return isMember(member) || node.isGuest(member)
+  }
+
+  func transport(_ transport: QUICTransport, isShared key: PeerKey) -> Bool {
+    // A revoked key gets one connection, to learn that, and cannot use up the others.
+    guard let change = node.withMachine({ $0.control.state.memberChange(NodeID(key: key)) })
+    else { return false }
+    return change.terms.kind == .group && change.isInProgress
   }
 
   func transport(

@@ -19,6 +19,9 @@ final class SwarmFleet {
   private static let busyWindow = TimeSpan.milliseconds(300)
   private static let mainWeight = 16
 
+  /// The progress of `markLostVotes`, before which no swarm opens.
+  private enum Refill { case unmarked, marking, complete }
+
   unowned let node: NodeHost
   let files: SwarmFiles
   /// Makes a swarm's API over the node's listeners.
@@ -44,6 +47,7 @@ final class SwarmFleet {
   private var threadCount = 0
   private var reconciledVersion: (revision: UInt64, isCurrent: Bool)?
   private var isStopping = false
+  private var refill: Refill
   private var trashDue = Instant.origin
   /// The last change to the lanes of each swarm, by index.
   private var writtenAt: [SwarmIndex: Instant] = [:]
@@ -55,6 +59,8 @@ final class SwarmFleet {
     self.node = node
     files = SwarmFiles(configuration: node.configuration)
     stored = files.stored
+    let isRefilled = Files.exists(node.configuration.path(NodeConfiguration.refilledFileName))
+    refill = isRefilled ? .unmarked : .complete
     node.anchorClock(stored.values.contains(where: \.genesis.isSigned))
   }
 
@@ -93,6 +99,9 @@ final class SwarmFleet {
     let unsafeStates: [HealthCondition] = [
       .memoriesBehind, .memoriesUnavailable, .votesLost, .abstaining,
     ]
+    guard refill == .complete else {
+      return controlState.swarms.filter { $0.host(node.configuration.node) != nil }.map(\.name)
+    }
     return tenants.filter {
       !$0.swarm.isOpen || !$0.hosted.catchUp.isCaughtUp
         || $0.hosted.lastConditions.contains { unsafeStates.contains($0.condition) }
@@ -149,6 +158,10 @@ final class SwarmFleet {
     let state = controlState
     let localNode = node.configuration.node
     let assignedSwarms = state.swarms.filter { $0.host(localNode) != nil }
+    guard refill == .complete else {
+      if version.isCurrent { markLostVotes(in: assignedSwarms) }
+      return
+    }
     for swarm in tenants {
       if let record = state.swarm(swarm.record.genesis), record.number == swarm.record.number,
         record.host(localNode) != nil
@@ -184,6 +197,22 @@ final class SwarmFleet {
     }
     node.anchorClock(stored.values.contains(where: \.genesis.isSigned))
     tickSoon()
+  }
+
+  /// Records that a node which has lost its whole directory may have voted in its swarms. It would
+  /// otherwise take each for a new one, and could vote twice.
+  private func markLostVotes(in swarms: [SwarmRecord]) {
+    guard refill == .unmarked else { return }
+    refill = .marking
+    let markers = swarms.map { SwarmSetup(node.configuration.hosting($0.genesis)).signingMarker }
+    offload { [refilled = node.configuration.path(NodeConfiguration.refilledFileName)] in
+      for marker in markers { try Files.replace(marker, with: Array("yes\n".utf8)) }
+      try Files.remove(refilled)
+    } completion: { [self] result in
+      if case .failure(let error) = result { return node.fail("cannot mark lost votes: \(error)") }
+      refill = .complete
+      reconcile(always: true)
+    }
   }
 
   private func mayOpen(_ genesis: SwarmGenesis) -> Bool {

@@ -140,7 +140,7 @@ extension SwarmHost {
       links.respond(id, [isComplete ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
     case .join, .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm,
-      .enroll:
+      .enroll, .inquire:
       throw .unknownTag(kind.rawValue)
     }
   }
