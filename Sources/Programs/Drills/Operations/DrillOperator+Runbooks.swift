@@ -11,6 +11,7 @@ enum Runbook: String, CaseIterable {
   case keyRotation = "key rotation"
   case nodeSettings = "read-only node, retention, off-site backups"
   case edge = "edge node"
+  case group = "group invitation"
   case fullDisk = "full disk"
   case repair = "repair of data and Raft log"
   case lostVotes = "lost votes, new lanes"
@@ -26,6 +27,7 @@ extension DrillOperator {
     case .keyRotation: try clients.underLoad { try rotateKeys(round: round) }
     case .nodeSettings: try changeSettings(of: node)
     case .edge: try addAndRemoveEdge()
+    case .group: try joinAndReplaceGroup()
     case .fullDisk:
       if let machine = context.kernel?.machine(self[node].dir) {
         try fillDisk(of: node, fill: { machine.freeBytes = 0 }, free: { machine.freeBytes = nil })
@@ -42,7 +44,7 @@ extension DrillOperator {
     for member in roster.members { try waitUntilReady(member) }
   }
 
-  private func take(_ step: OperationsPlan.Step) throws {
+  func take(_ step: OperationsPlan.Step) throws {
     try perform(step)
     roster.apply(step)
   }
@@ -256,7 +258,7 @@ extension DrillOperator {
     try startCluster(in: directory)
   }
 
-  private func writeAtQuorum() throws {
+  func writeAtQuorum() throws {
     try publishMembers()
     for writes in standingSwarms {
       try retry("a write to \(writes.swarm.name)") { try writes.write(through: 0) }

@@ -52,16 +52,7 @@ extension DrillOperator {
     precondition(node == cluster.file.nodes.count, "node \(node) joins out of turn")
 
     let directory = Files.resolve("node-\(node + 1)", in: cluster.directory)
-    let (api, quic) = try {
-      // The ports of stopped nodes must not be reused.
-      let usedAddresses = cluster.file.nodes.flatMap { [$0.api, $0.quic] }
-      let ports = PortReservation()
-      func address(_ kind: PortReservation.Kind) throws -> String {
-        let candidate = "127.0.0.1:\(try ports.reserve(kind))"
-        return usedAddresses.contains { $0.hasSuffix(candidate) } ? try address(kind) : candidate
-      }
-      return (try address(.tcp), try address(.udp))
-    }()
+    let (api, quic) = try unusedAddresses()
     let invitation = "\(directory).invitation"
     let invite =
       (lostNodes.first.map { ["replace", self[$0].id] } ?? ["add", "--role", role]) + [
@@ -72,16 +63,34 @@ extension DrillOperator {
     let join = ["node", "join", invitation, "--dir", directory, "--timeout", "3m"]
     // The drill starts the process itself, so that it ends with the drill.
     try context.command(join + ["--no-start"])
-    var file = cluster.file
-    file.nodes.append(
-      ClusterFile.Node(
-        index: node + 1, id: try NodeConfiguration(loading: directory).node.key.hexadecimal, pid: 0,
-        startTicks: 0, api: "http://\(api)", quic: quic, dir: directory))
-    try file.write(in: cluster.directory)
-    cluster = try LocalCluster(opening: cluster.directory, launcher: context.launcher)
+    try enlist(directory, api: api, quic: quic)
     try cluster.start([node + 1])
     try context.command(join, meanwhile: endFaultIfDue)
     try waitUntilReady(node)
+  }
+
+  /// Returns addresses for a new node. The ports of stopped nodes must not be reused.
+  func unusedAddresses() throws -> (api: String, quic: String) {
+    let usedAddresses = cluster.file.nodes.flatMap { [$0.api, $0.quic] }
+    let ports = PortReservation()
+    func address(_ kind: PortReservation.Kind) throws -> String {
+      let candidate = "127.0.0.1:\(try ports.reserve(kind))"
+      return usedAddresses.contains { $0.hasSuffix(candidate) } ? try address(kind) : candidate
+    }
+    return (try address(.tcp), try address(.udp))
+  }
+
+  /// Adds a node that `node join` has created to the cluster's file.
+  func enlist(_ directory: String, api: String, quic: String) throws {
+    var file = cluster.file
+    let id = try NodeConfiguration(loading: directory).node.key.hexadecimal
+    file.nodes.append(
+      ClusterFile.Node(
+        index: file.nodes.count + 1, id: id, pid: 0, startTicks: 0, api: "http://\(api)",
+        quic: quic,
+        dir: directory))
+    try file.write(in: cluster.directory)
+    cluster = try LocalCluster(opening: cluster.directory, launcher: context.launcher)
   }
 
   func member(_ arguments: String...) throws { try member(arguments) }

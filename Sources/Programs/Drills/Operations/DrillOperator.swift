@@ -197,6 +197,12 @@ final class DrillOperator {
     while SystemClock.milliseconds < start + Int(disturbance.leadMilliseconds) { try pause() }
   }
 
+  /// Cuts members off until a wait finds that the time has passed.
+  func isolate(_ side: [Int], milliseconds: Int) throws {
+    try isolate(side)
+    fault = (.partition(side), SystemClock.milliseconds + milliseconds)
+  }
+
   /// Cuts members off from the others.
   func isolate(_ side: [Int]) throws {
     var links = LinkFaults(nodeCount: cluster.file.nodes.count, network: nil)

@@ -5,7 +5,7 @@ internal import ScenarioLanguage
 extension OperationsDrill {
   private static let named: KeyValuePairs<String, Procedure> = [
     "key-rotation": .runbook(.keyRotation), "settings": .runbook(.nodeSettings),
-    "edge": .runbook(.edge),
+    "edge": .runbook(.edge), "group": .runbook(.group),
     "full-disk": .runbook(.fullDisk), "repair": .runbook(.repair),
     "lost-votes": .runbook(.lostVotes),
     "lost-writes": .runbook(.lostWrites), "swarm-restore": .runbook(.swarmRestore),
