@@ -199,7 +199,8 @@ def compose(names):
         assert mounted == [[f"{node.name}.tar"]], f"{node.name} mounts {mounted}"
     for node in nodes[:-1]:
         node.start()
-    until("compose: three of four serve", lambda: nodes[0].get("/ready?quorum=1"))
+    waiting = f"waiting for {nodes[-1].address}:4001 to say"
+    until("compose: three of four wait for the fourth", lambda: waiting in open(nodes[0].log).read())
     nodes[-1].start()
     agent = Agent(f"http://{nodes[0].address}:8001")
     until("compose: with the fourth they agree", agent.register)
@@ -225,6 +226,7 @@ def kubernetes(names):
     os.makedirs(founders)
     mounts = [mount for mount in pods["template"]["spec"]["containers"][0]["volumeMounts"]
               if mount["name"] == "founders"]
+    mounts = [mount for mount in mounts if mount.get("subPath") != "group.invitation"]
     assert all(mount["subPathExpr"].startswith("$(POD).") for mount in mounts), mounts
 
     def pod(index):

@@ -9,8 +9,6 @@ x-node: &node
   depends_on:
     plan:
       condition: service_completed_successfully
-  environment:
-    CLUSTER: nodes:8001
   read_only: true
   tmpfs: [/tmp]
   cap_drop: [ALL]

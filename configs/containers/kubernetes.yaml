@@ -1,5 +1,6 @@
-# Four nodes behind a load balancer at swarmoracle-proxy:8080. docs/containers.md lists the
-# prerequisites: the image, the secret with the initial members, and the proxy configuration.
+# Four nodes with plain HTTP, behind a load balancer at swarmoracle-proxy:8080. docs/containers.md
+# lists the prerequisites: the image, the secret with the initial members, and the proxy
+# configuration. For TLS and encryption, use the chart in configs/helm.
 apiVersion: v1
 kind: Service
 metadata:
@@ -77,22 +78,25 @@ spec:
             - name: ADDRESS
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}
-            - {name: CLUSTER, value: "swarmoracle:8001"}
             - {name: SEEDS, value: "swarmoracle-peers:4001"}
           ports:
             - {name: peers, containerPort: 4001, protocol: UDP}
             - {name: agents, containerPort: 8001, protocol: TCP}
-          # Loading a large database must not be mistaken for a hang.
+          # Rollouts and the disruption budget wait until a new pod has caught up, however long that
+          # takes. As a readiness probe, it would take every pod out of service in a partition.
           startupProbe:
-            httpGet: {path: /health, port: agents}
-            periodSeconds: 5
-            failureThreshold: 180
+            httpGet: {path: "/ready?safe=1", port: agents}
+            periodSeconds: 2
+            timeoutSeconds: 3
+            failureThreshold: 2147483647
           readinessProbe:
             httpGet: {path: /ready, port: agents}
             periodSeconds: 2
+            timeoutSeconds: 3
           livenessProbe:
             httpGet: {path: /health, port: agents}
             periodSeconds: 10
+            timeoutSeconds: 3
             failureThreshold: 6
           resources:
             requests: {cpu: 500m, memory: 1Gi}
@@ -107,6 +111,7 @@ spec:
             # that does not exist appears as an empty directory.
             - {name: founders, mountPath: /run/founders/own.tar, subPathExpr: $(POD).tar, readOnly: true}
             - {name: founders, mountPath: /run/founders/own.ticket, subPathExpr: $(POD).ticket, readOnly: true}
+            - {name: founders, mountPath: /run/founders/group.invitation, subPath: group.invitation, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: founders
