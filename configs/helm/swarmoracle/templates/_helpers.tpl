@@ -1,0 +1,54 @@
+{{- define "swarmoracle.selector" -}}
+app.kubernetes.io/name: swarmoracle
+app.kubernetes.io/instance: {{ .Release.Name }}
+{{- end }}
+
+{{- define "swarmoracle.labels" -}}
+{{ include "swarmoracle.selector" . }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+{{- end }}
+
+{{- define "swarmoracle.tlsSecret" -}}
+{{ .Values.tls.existingSecret | default (printf "%s-tls" .Release.Name) }}
+{{- end }}
+
+{{/* The JSON merge patch that every node applies to its node.json at each start. */}}
+{{- define "swarmoracle.settings" -}}
+{{- $settings := deepCopy .Values.settings }}
+{{- $api := dict "certificateFile" "/run/tls/tls.crt" "privateKeyFile" "/run/tls/tls.key" }}
+{{- $_ := set $settings "api" (merge $api ($settings.api | default dict)) }}
+{{- if .Values.backups.enabled }}
+{{- $backup := pick .Values.backups "everySeconds" "keepDays" "recipients" }}
+{{- $_ := set $backup "directory" "/var/backups/swarmoracle/archives" }}
+{{- $_ := set $settings "backup" (merge $backup ($settings.backup | default dict)) }}
+{{- else }}
+{{- $_ := set $settings "backup" nil }}
+{{- end }}
+{{- toJson $settings }}
+{{- end }}
+
+{{- define "swarmoracle.claim" -}}
+accessModes: [ReadWriteOnce]
+{{- with .className }}
+storageClassName: {{ quote . }}
+{{- end }}
+resources:
+  requests:
+    storage: {{ quote .size }}
+{{- end }}
+
+{{/* Refuses values with which the pods would start, but form no cluster. */}}
+{{- define "swarmoracle.check" -}}
+{{- $release := printf "%s.%s" .Release.Name .Release.Namespace }}
+{{- if not .Values.founders }}
+{{- fail (printf "run 'swarmoracle cluster plan --helm %s', and pass --values plan/values.json" $release) }}
+{{- end }}
+{{- if ne .Values.release $release }}
+{{- fail (printf "the values were planned with --helm %s, but this release is %s" .Values.release $release) }}
+{{- end }}
+{{- range $pod, $founder := .Values.founders }}
+{{- if not (or $founder.archive $.Values.foundersClaim) }}
+{{- fail (printf "the archive of %s is too large for a secret; set foundersClaim" $pod) }}
+{{- end }}
+{{- end }}
+{{- end }}

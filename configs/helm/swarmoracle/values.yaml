@@ -1,0 +1,69 @@
+# docs/kubernetes.md explains these values.
+
+# The node image, with its tag or digest.
+image: ""
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Raising it adds nodes. Drain and remove the highest pods before you lower it.
+replicas: 4
+
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+  limits: {memory: 2Gi}
+
+storage:
+  size: 20Gi
+  className: ""
+
+backups:
+  # Kubernetes cannot add a claim template to a StatefulSet, or remove one. After the installation,
+  # `enabled` can therefore change only if there is an `existingClaim`.
+  enabled: true
+  size: 20Gi
+  className: ""
+  # A claim that all pods can write to, instead of one for each pod.
+  existingClaim: ""
+  everySeconds: 300
+  keepDays: 7
+  recipients: []
+
+# What the scheduler does if it cannot spread the pods evenly: DoNotSchedule or ScheduleAnyway.
+spreading:
+  zones: ScheduleAnyway
+  hosts: DoNotSchedule
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+
+service:
+  type: ClusterIP
+  annotations: {}
+
+serviceMonitor:
+  enabled: false
+  # A secret whose key `token` holds an agent's token.
+  tokenSecret: ""
+  interval: 15s
+  labels: {}
+
+# Merged into every node.json. To remove a setting again, give it the value null.
+settings: {}
+
+tls:
+  # A secret with tls.crt, tls.key and ca.crt, such as cert-manager's, instead of the values below.
+  existingSecret: ""
+  certificate: ""
+  privateKey: ""
+  authority: ""
+
+# A claim with POD.tar for each initial member, if the archives are too large for a secret.
+foundersClaim: ""
+
+# `swarmoracle cluster plan --helm` writes these, the certificate and the recipients to values.json.
+release: ""
+clusterDomain: cluster.local
+founders: {}
+group:
+  invitation: ""
+  masterKey: ""
