@@ -80,14 +80,16 @@ PHASES = [
         Stage("memory", 'Tests/Interop/memory.sh "$PROGRAM"'),
         Stage("swarms", f"{SUITE} swarms"),
         Stage("policies", f"{SUITE} policies", SAME),
-        Stage("recovery", f"{SUITE} recovery", SAME),
+        Stage("recovery", f"{SUITE} recovery", "{} Backups Health"),
         Stage("restores", f"{SUITE} restores", SAME),
-        Stage("membership", f"{SUITE} membership", SAME),
+        Stage("membership", f"{SUITE} membership", "{} Membership.test_a_sole_node_hands_everything_to_its_replacement"
+              " Membership.test_a_drain_keeps_every_quorum_and_survives_a_failover"
+              " Membership.test_an_invitation_is_revocable_and_expires"),
         Stage("failover", f"{SUITE} failover", "{} Table.test_isolated Table.test_behind_a_proxy Rule"),
         Stage("embedded", f"{SUITE} embedded", SAME),
         Stage("workers", f"{SUITE} workers", "{} Quick Notebook"),
-        Stage("shared-state", f"{SUITE} shared_state", SAME),
-        Stage("signed", f"{SUITE} signed", SAME),
+        Stage("shared-state", f"{SUITE} shared_state", "{} Swarms Leases"),
+        Stage("signed", f"{SUITE} signed", "{} Vectors Questions Manual"),
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("fleet", 'Tests/Hosts/fleet.sh "$PROGRAM"',
               "{} Group.test_five_hosts_join_at_once_from_one_file_and_one_returns_without_its_disk"),
@@ -100,10 +102,13 @@ PHASES = [
         Stage("containers", 'Tests/Hosts/containers.sh "$PROGRAM"'),
         Stage("spelling", 'configs/install-packages --for spelling; "$PROGRAM" demo --spelling --questions 30'),
     ]),
-    # These saturate the CPUs, have latency limits, or use fixed ports.
-    Phase(1, [
+    # The first mostly installs packages, and the second runs in virtual time.
+    Phase(2, [
         Stage("wheels", "configs/build-release; Tests/Install/release.sh", SMOKE),
         Stage("whole-nodes", f"{SUITE} whole_nodes", "{} Quick", timeout_minutes=90),
+    ]),
+    # These saturate the CPUs, have latency limits, or use fixed ports.
+    Phase(1, [
         Stage("failures", f"{SUITE} failures", "{} Smoke"),
         Stage("scenarios", 'Tests/Campaigns/scenarios.sh "$PROGRAM"'),
         Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
