@@ -90,6 +90,7 @@ struct GroupInvitationTests {
   @Test mutating func `a revoked key stays revoked, and a new one takes over its nodes`() throws {
     try apply(begin())
     try apply(admit(2, as: "a"))
+    try apply(.advance(Self.node(Self.groupKey), to: .expired))
     try apply(.advance(Self.node(Self.groupKey), to: .cancelled))
     try apply(admit(3, as: "b"), refusal: .revoked)
     try apply(begin(serial: 2), refusal: .revoked)

@@ -152,6 +152,8 @@ extension MemberChange {
   }
 
   mutating func advance(to next: Phase) {
+    // An expired group can be renewed, so it must be revocable too.
+    if terms.kind == .group, next == .cancelled { return phase = .cancelled }
     guard !isFinished, next.rawValue > phase.rawValue else { return }
     switch next {
     case .cancelled: break
