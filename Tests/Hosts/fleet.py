@@ -81,7 +81,7 @@ class FleetCase(unittest.TestCase):
 
     def found(self, count, options=""):
         self.plan(count, options)
-        self.at_once(self.unpack, range(1, count + 1))
+        self.at_once(lambda host: self.unpack(host, "--founded no" if count == 1 else ""), range(1, count + 1))
         for host in range(1, count + 1):
             self.wait_until_safe(host)
         eventually(lambda: self.tool("member changes"))
@@ -150,6 +150,7 @@ class Founding(FleetCase):
     def test_a_founder_without_its_directory_neither_founds_in_a_partition_nor_forgets_its_swarms(self):
         self.found(4, "--secure")
         self.tool("swarm create orders --replicas 4")
+        self.tool("swarm create alone --hosts node-4")
         self.register("orders")
         path, text = self.remember(1, "orders")
         self.lose(4)
@@ -158,8 +159,34 @@ class Founding(FleetCase):
         nft(4, "flush ruleset")
         self.wait_until_safe(4)
         lost = [line for line in self.log(4).splitlines() if "the vote journal is missing" in line]
-        self.assertEqual(len(lost), 2, "for main and for orders")
+        self.assertGreaterEqual(len(lost), 2, "for main and for orders")
+        eventually(lambda: self.assertIn("copy-lost", self.tool("cluster status")))
         self.assertIn(text, self.request(4, "GET", path, swarm="orders"))
+
+    def test_the_only_founder_of_a_grown_cluster_does_not_found_it_again(self):
+        self.found(1)
+        for host in (2, 3):
+            self.tool(f"member add h{host}.nodes.example")
+            self.tool(f"node join ../h{host}.nodes.example.invitation --dir node", host)
+        self.lose(1)
+        self.unpack(1)
+        eventually(lambda: self.assertIn("the cluster has run before", self.log(1)))
+        eventually(lambda: self.request(1, "GET", "/ready?quorum=1"))
+
+    def test_nodes_that_wait_to_join_do_not_keep_a_cluster_from_being_founded(self):
+        self.tool("cluster plan --helm db")
+        zone = "db-peers.default.svc.cluster.local"
+        hosts = Path("/etc/hosts").read_text()
+        self.addCleanup(Path("/etc/hosts").write_text, hosts)
+        Path("/etc/hosts").write_text(hosts + "".join(f"192.0.2.{n + 1} db-{n}.{zone}\n" for n in range(5)))
+        self.tool("node join ../plan/group.invitation --dir node --timeout 0", 5, name="db-4")
+        for host in (1, 2, 3, 4):
+            options = f"--master-key ../plan/master-keys/db-{host - 1}.key --advertise 192.0.2.{host} --timeout 0"
+            self.tool(f"node join ../plan/node-{host}.tar --dir node {options}", host)
+            time.sleep(2)
+        eventually(lambda: self.assertEqual(self.tool("node health --dir node", 5), "ready\n"))
+        for host in (1, 2, 3, 4):
+            self.assertIn("founding a new cluster", self.log(host))
 
     def test_a_token_admits_no_node_that_is_less_protected_than_the_members(self):
         self.found(1, "--secure")

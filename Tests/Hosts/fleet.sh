@@ -4,7 +4,8 @@
 #   Tests/Hosts/fleet.sh EXECUTABLE [UNITTEST_ARGUMENT...]
 #
 # Exits with 77 where the machine allows no network namespaces.
-[ -n "${IS_IN_NAMESPACES:-}" ] || "$(dirname "${BASH_SOURCE[0]}")/../../configs/install-packages" nftables openssl
+[ -n "${IS_IN_NAMESPACES:-}" ] ||
+  "$(dirname "${BASH_SOURCE[0]}")/../../configs/install-packages" nftables openssl
 source "$(dirname "${BASH_SOURCE[0]}")/namespaces.sh"
 
 ip address add 192.0.2.100/24 dev bridge

@@ -16,8 +16,12 @@ internal import Telemetry
 /// opposite needs the word of every other initial member. Only a member without data asks, so a
 /// request is its sender's word too, and the members of a new cluster finish together.
 final class Founder: StartupErrand {
-  /// The time for members that are known only by a seed to respond.
-  private static let seedMilliseconds = 2_000
+  /// The time for members that have joined since to respond at a seed, or to dial this node.
+  private static let listeningMilliseconds = 2_000
+  /// The same for the only initial member, which has no other witness.
+  private static let soleListeningMilliseconds = 10_000
+  /// Anyone can connect, with any number of keys.
+  private static let askedMax = 1_024
 
   private let configuration: NodeConfiguration
   private let session: StartupSession
@@ -66,7 +70,7 @@ final class Founder: StartupErrand {
   }
 
   var status: String {
-    guard !silent.isEmpty else { return "asking the seeds whether the cluster has run" }
+    guard !silent.isEmpty else { return "listening for members of an earlier run of the cluster" }
     let byAddress = silent.filter { !$0.isDiscoveredBySeed }.map(\.transport.description)
     let names = byAddress.count < silent.count ? silentSeeds : []
     let hosts = byAddress + names
@@ -85,7 +89,9 @@ final class Founder: StartupErrand {
   }
 
   func proceed() {
-    let hasWaited = SystemClock.milliseconds >= startedMilliseconds + Self.seedMilliseconds
+    let isSole = configuration.genesis.voters.count == 1
+    let wait = isSole ? Self.soleListeningMilliseconds : Self.listeningMilliseconds
+    let hasWaited = SystemClock.milliseconds >= startedMilliseconds + wait
     if isUnanimous, hasWaited { return session.finish(.success(())) }
     isUnanimous = silent.isEmpty
     let awaited = session.awaitedPeers
@@ -102,19 +108,31 @@ final class Founder: StartupErrand {
   func respond(to request: [UInt8], from member: PeerKey) -> [UInt8]? {
     guard request == [RequestKind.inquire.rawValue] else { return nil }
     recordWord(of: member)
-    return [ClusterFacts().rawValue]
+    // A node with a join token may ask too.
+    var facts = ClusterFacts()
+    if configuration.masterKey != nil { facts.insert(.isEncrypted) }
+    if configuration.settings.apiTLS != nil { facts.insert(.usesTLS) }
+    return [facts.rawValue]
   }
 
-  /// A node that runs an earlier release, or fetches a snapshot, does not know the request.
-  func requestWasRejected(by member: PeerKey) { concludeThatItHasRun() }
+  /// A member that runs an earlier release, or fetches a snapshot, does not know the request. Any
+  /// other peer may be a node that waits to join the new cluster.
+  func requestWasRejected(by member: PeerKey) {
+    if asked.count < Self.askedMax { asked.insert(member) }
+    if isInitialMember(member) { concludeThatItHasRun() }
+  }
 
   /// Only a removal makes a member refuse an initial one.
   func keyWasRefused(by member: PeerKey) {
-    if configuration.genesis.voter(NodeID(key: member)) != nil { concludeThatItHasRun() }
+    if isInitialMember(member) { concludeThatItHasRun() }
+  }
+
+  private func isInitialMember(_ key: PeerKey) -> Bool {
+    configuration.genesis.voter(NodeID(key: key)) != nil
   }
 
   private func recordWord(of member: PeerKey) {
-    asked.insert(member)
+    if asked.count < Self.askedMax { asked.insert(member) }
     silent.removeAll { $0.node.key == member }
   }
 

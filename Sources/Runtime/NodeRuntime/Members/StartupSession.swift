@@ -33,13 +33,13 @@ final class StartupSession: OutboundOnlyDelegate {
   enum Reach {
     /// The known members, which the node dials.
     case contacts
-    /// Also the known members that dial the node, and whoever runs at a seed.
+    /// Also whoever dials the node or runs at a seed, such as a member that has joined since.
     case everyone
   }
 
   /// The last failure with each member.
   var failures: [PeerKey: String] = [:]
-  /// The address of each peer that has been connected.
+  /// The address of each known member that has been connected.
   private(set) var addresses: [PeerKey: SocketAddress] = [:]
   private(set) var dialler: StartupDialler?
   private let configuration: NodeConfiguration
@@ -143,6 +143,10 @@ final class StartupSession: OutboundOnlyDelegate {
     logger.logCondition(condition, status, at: .warning)
   }
 
+  private func record(_ failure: String, for peer: PeerKey) {
+    if dialler?.index(of: peer) != nil { failures[peer] = failure }
+  }
+
   func label(_ member: PeerKey) -> String { names[NodeID(key: member)] ?? "node \(member.short)" }
 
   /// The members' refusals if any is connected, and otherwise why none is.
@@ -206,10 +210,9 @@ final class StartupSession: OutboundOnlyDelegate {
   func transport(_ transport: QUICTransport, shouldAccept key: PeerKey, role: ConnectionRole)
     -> Bool
   {
-    let isContact = dialler?.index(of: key) != nil
-    return switch reach {
-    case .contacts: role == .dialler && isContact
-    case .everyone: isContact || (role == .dialler && key != configuration.node.key)
+    switch reach {
+    case .contacts: role == .dialler && dialler?.index(of: key) != nil
+    case .everyone: key != configuration.node.key
     }
   }
 
@@ -218,7 +221,7 @@ final class StartupSession: OutboundOnlyDelegate {
     address: SocketAddress, role: ConnectionRole
   ) {
     dialler?.connected(key, id)
-    addresses[key] = address
+    if dialler?.index(of: key) != nil { addresses[key] = address }
     failures[key] = nil
     if result == nil { errand?.proceed() }
   }
@@ -227,7 +230,7 @@ final class StartupSession: OutboundOnlyDelegate {
     _ transport: QUICTransport, disconnected id: PeerConnectionID, key: PeerKey,
     reason: DisconnectReason
   ) {
-    if dialler?.disconnected(key, id) ?? false { failures[key] = reason.description }
+    if dialler?.disconnected(key, id) ?? false { record(reason.description, for: key) }
   }
 
   func transport(
@@ -252,7 +255,7 @@ final class StartupSession: OutboundOnlyDelegate {
 
   func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
     guard let member = pending.removeValue(forKey: id) else { return }
-    failures[member] = "its response was lost (\(reason))"
+    record("its response was lost (\(reason))", for: member)
     if case .cancelledByPeer = reason { errand?.requestWasRejected(by: member) }
   }
 }
