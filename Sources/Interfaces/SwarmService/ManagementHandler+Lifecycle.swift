@@ -96,6 +96,13 @@ private struct CreationRequest: Request {
   var token = TokenRequest()
 
   var preset: SwarmEnvironment { SwarmEnvironment(caseName: environment) ?? .development }
+  var chosenIsolation: SwarmIsolation {
+    isolation.flatMap(SwarmIsolation.init(caseName:)) ?? SwarmSettings(preset).isolation
+  }
+  /// Whether its validators change with its hosts.
+  var followsHosts: Bool {
+    validatorChanges.map { $0 == "auto" } ?? (chosenIsolation != .strict && nonce == nil)
+  }
   /// Whether the swarm is to be encrypted; `nil` if that depends on the hosts.
   var encrypted: Bool? { changes[flag: .encrypted] ?? (preset.prefersEncryption ? nil : false) }
 
@@ -292,7 +299,7 @@ extension ManagementHandler {
     let requestedHosts = try request.hosts?.map(member)
     return try place(
       on: requestedHosts.map { Array(Set($0)) }, count: request.replicas,
-      encrypted: request.encrypted
+      encrypted: request.encrypted, followsHosts: request.followsHosts
     ).then { placement throws(APIProblem) in try create(request, on: placement) }
   }
 
@@ -302,12 +309,11 @@ extension ManagementHandler {
     var settings = SwarmSettings(
       request.preset,
       hostMemoryBytes: directory?.hostMemoryBytes ?? 0)
-    settings.isolation =
-      request.isolation.flatMap(SwarmIsolation.init(caseName:)) ?? settings.isolation
+    settings.isolation = request.chosenIsolation
     settings.controlBytes = request.controlBytes ?? settings.controlBytes
     settings.apply(
       request.changes.list + [SwarmOptionValue(.encrypted, placement.isEncrypted ? 1 : 0)])
-    let genesis = try genesis(of: request, on: placement.hosts, settings)
+    let genesis = try genesis(of: request, on: placement.hosts)
     let token = try request.token.resolve(context)
     let plan = SwarmPlan(genesis, settings, adminDigest: token.digest, isOpen: request.isOpen)
     return try control.order(.createSwarm(plan)).then { _ throws(APIProblem) in
@@ -332,15 +338,14 @@ extension ManagementHandler {
     }
   }
 
-  private func genesis(of request: CreationRequest, on hosts: [NodeID], _ settings: SwarmSettings)
+  private func genesis(of request: CreationRequest, on hosts: [NodeID])
     throws(APIProblem) -> SwarmGenesis
   {
     var genesis = SwarmGenesis(
       cluster: backend.identity.cluster, name: request.name,
       nonce: request.nonce ?? SwarmGenesis.nonce(random: Entropy.identifier()),
       protocolVersion: backend.protocolVersion, validators: hosts,
-      followsHosts: request.validatorChanges.map { $0 == "auto" }
-        ?? (settings.isolation != .strict && request.nonce == nil))
+      followsHosts: request.followsHosts)
     guard request.nonce != nil else { return genesis }
     try backend.requireVersion(SwarmGenesis.signedVersion, "signed swarms can be created")
     // The client must be able to compute the same genesis.

@@ -15,7 +15,8 @@ extension ManagementHandler {
 
   /// Places a swarm on `requestedHosts`, or else on `count` automatically selected hosts. If
   /// `encrypted` is `nil`, the swarm is encrypted when enough hosts have a master key.
-  func place(on requestedHosts: [NodeID]?, count: Int?, encrypted: Bool?) throws(APIProblem)
+  func place(on requestedHosts: [NodeID]?, count: Int?, encrypted: Bool?, followsHosts: Bool)
+    throws(APIProblem)
     -> Deferred<
       Placement
     >
@@ -31,6 +32,9 @@ extension ManagementHandler {
         .noHosts,
         "\(count) hosts are needed, and \(nodes.count) are reachable; set replicas or hosts")
     }
+    // A node of a group returns with a new key, which such a swarm cannot accept by itself.
+    let needsStableKeys = !followsHosts || count < 4
+    let unstable = Set(needsStableKeys ? state.groups.flatMap(state.members).map(\.node) : [])
     let mayEncrypt = encrypted ?? true
     let needsReports = mayEncrypt || requestedHosts == nil
     return try reports(from: needsReports ? nodes : []).then {
@@ -40,11 +44,13 @@ extension ManagementHandler {
       let silentCount = nodes.count - reports.count
       let encryptsByDefault = masterKeyCount > 0 && masterKeyCount + silentCount >= count
       guard encrypted ?? encryptsByDefault else {
-        return .now((requestedHosts ?? spread(count, over: candidates, reports), false))
+        return .now(
+          (requestedHosts ?? spread(count, over: candidates, avoiding: unstable, reports), false))
       }
       guard masterKeyCount >= count else { throw missingMasterKeys(among: nodes, reports) }
       let keyHolders = candidates.filter { reports[$0.node]?.hasMasterKey ?? false }
-      return .now((requestedHosts ?? spread(count, over: keyHolders, reports), true))
+      return .now(
+        (requestedHosts ?? spread(count, over: keyHolders, avoiding: unstable, reports), true))
     }
   }
 
@@ -75,9 +81,10 @@ extension ManagementHandler {
   }
 
   /// Spreads writable hosts across regions and zones, preferring those with the fewest swarms.
-  /// Members behind NAT come last.
+  /// Members behind NAT come last, after those that are `avoided`.
   private func spread(
-    _ count: Int, over candidates: [MemberStatus], _ reports: [NodeID: HostReport]
+    _ count: Int, over candidates: [MemberStatus], avoiding avoided: Set<NodeID>,
+    _ reports: [NodeID: HostReport]
   ) -> [NodeID] {
     var pool = candidates
     var selection = [MemberStatus]()
@@ -86,8 +93,9 @@ extension ManagementHandler {
     func rank(_ member: MemberStatus) -> (Int, Int, Int, Int, Int) {
       let sameRegion = selection.filter { $0.view?.region == member.view?.region }
       let isReadOnly = reports[member.node]?.isReadOnly ?? false
+      let tier = lastResort.contains(member.node) ? 2 : avoided.contains(member.node) ? 1 : 0
       return (
-        lastResort.contains(member.node) ? 1 : 0, isReadOnly ? 1 : 0, sameRegion.count,
+        tier, isReadOnly ? 1 : 0, sameRegion.count,
         sameRegion.count { $0.view?.zone == member.view?.zone },
         swarms.count { $0.host(member.node) != nil }
       )
