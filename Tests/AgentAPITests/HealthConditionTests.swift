@@ -35,10 +35,10 @@ struct HealthConditionTests {
   @Test func `maintenance waits for data and votes, but not for what a rollout cannot change`() {
     let blocking: [HealthCondition] = [
       .catchingUp, .memoriesBehind, .memoriesUnavailable, .swarmsBehind, .takingOver, .votesLost,
-      .abstaining, .noQuorum, .diskFull,
+      .abstaining, .noQuorum, .linkBroken, .diskFull,
     ]
     let harmless: [HealthCondition] = [
-      .oldMembers, .linkBroken, .certificateExpiring, .backupLate, .memoriesLost, .swarmsOrphaned,
+      .oldMembers, .certificateExpiring, .backupLate, .memoriesLost, .swarmsOrphaned,
     ]
     #expect(blocking.filter { !$0.blocksMaintenance } == [])
     #expect(harmless.filter(\.blocksMaintenance) == [])

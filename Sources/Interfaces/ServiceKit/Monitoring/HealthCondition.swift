@@ -138,7 +138,8 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       """, .unsafe, debounce: 10),
     .linkBroken: Row(
       "a peer is reachable only through a third node",
-      "allow UDP in both directions between the transport addresses of the two nodes", debounce: 2),
+      "allow UDP in both directions between the transport addresses of the two nodes", .unsafe,
+      debounce: 2),
     .networkDisturbed: Row(
       "the operator has injected network faults on this node",
       "clear them with 'swarmoracle cluster heal', or send heal to the admin socket", .unsafe),

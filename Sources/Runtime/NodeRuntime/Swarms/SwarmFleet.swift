@@ -102,9 +102,11 @@ final class SwarmFleet {
     guard refill == .complete else {
       return controlState.swarms.filter { $0.host(node.configuration.node) != nil }.map(\.name)
     }
-    return tenants.filter {
-      !$0.swarm.isOpen || !$0.hosted.catchUp.isCaughtUp
-        || $0.hosted.lastConditions.contains { unsafeStates.contains($0.condition) }
+    return tenants.filter { tenant in
+      // No wait brings back the only copy, and the swarm reports that itself.
+      if tenant.record.hosts.count == 1, tenant.hosted.isLost { return false }
+      return !tenant.swarm.isOpen || !tenant.hosted.catchUp.isCaughtUp
+        || tenant.hosted.lastConditions.contains { unsafeStates.contains($0.condition) }
     }.map(\.record.name)
   }
 
