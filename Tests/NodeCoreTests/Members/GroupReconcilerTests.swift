@@ -34,7 +34,7 @@ struct GroupReconcilerTests {
 
   @Test mutating func `the lost node stays while a member lacks data`() {
     reconciler.incomplete = [node(1), node(4)]
-    #expect(step.text.hasPrefix("waiting for the data of n1;") && step.operation == nil)
+    #expect(step.text.hasPrefix("waiting until all data is held by n1;") && step.operation == nil)
   }
 
   @Test mutating func `the lost node stays while it may be a space's only replica`() {

@@ -34,12 +34,13 @@ extension MemberReconciler {
       return Step("waiting for \(name(leaver)), which is unreachable; if it is lost, \(remedy)")
     }
     let lacking = members.filter { reachable.contains($0) && incomplete.contains($0) }
-    let remedy = "if the data of \(name(leaver)) is lost, run member drain --force on it"
     guard lacking.isEmpty else {
-      return Step("waiting for the data of \(list(lacking)); \(remedy)")
+      return Step("waiting until all data is held by \(list(lacking)); see their health conditions")
     }
     guard soleReplicas.contains(leaver) else { return nil }
-    return Step("no reachable member replicates some memories; \(remedy)")
+    return Step(
+      "no reachable member replicates some memories of \(name(leaver)); start it, or give them up "
+        + "with member drain --force")
   }
 
   private func move(_ swarm: SwarmRecord, off leaver: NodeID, _ change: MemberChange) -> Step? {

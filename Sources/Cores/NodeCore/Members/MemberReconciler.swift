@@ -90,6 +90,9 @@ package struct MemberReconciler {
     }
     let step = stepInPhase(of: change)
     guard step.operation == nil, untrusted.contains(change.id) else { return step }
+    guard change.terms.kind != .group else {
+      return Step("its operator key was replaced; renew it with member add --count, or revoke it")
+    }
     return Step(
       "its operator key was replaced; revoke it, and see 'swarmoracle member role --help'")
   }
@@ -101,7 +104,8 @@ package struct MemberReconciler {
       let count = Set(state.members(of: change).map(\.name)).count
       let text =
         change.terms.kind == .group
-        ? "\(count) of at most \(change.terms.capacity) nodes have joined"
+        ? "\(count) of at most \(change.terms.capacity) nodes have joined; it expires at "
+          + CalendarTime.text(milliseconds: change.terms.expiresMilliseconds)
         : "waiting for the node to join"
       return Step(text, hasExpired ? change.advancing(to: .expired) : nil)
     case .joined: return awaiting(change.enrollment?.node) ?? Step("the node is catching up")

@@ -249,7 +249,13 @@ extension MemberDuties: MembershipBackend {
     var reconciler = MemberReconciler(control, main: main, at: node.moment)
     reconciler.wallMilliseconds = node.wallMilliseconds
     reconciler.untrusted = Set(changes.filter { !$0.isFinished && isUntrusted($0) }.map(\.id))
-    reconciler.soleReplicas = Set(groupLeavers.filter { !(coverage[$0]?.isCovered ?? false) })
+    for leaver in groupLeavers {
+      switch coverage[leaver]?.isCovered {
+      case nil: reconciler.incomplete.insert(node.configuration.node)
+      case false?: reconciler.soleReplicas.insert(leaver)
+      case true?: break
+      }
+    }
     for member in node.members {
       if !(reports[member.node]?.hasAllData ?? false) { reconciler.incomplete.insert(member.node) }
       reconciler.names[member.node] = member.name

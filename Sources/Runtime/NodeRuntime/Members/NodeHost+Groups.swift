@@ -8,8 +8,8 @@ internal import ServiceKit
 internal import SwarmBackend
 internal import SwarmRuntime
 
-/// The admission of a node by a group invitation. A node with the name of one that is down takes its
-/// place, because that is how a host returns without its disk.
+/// The admission of a node by a group invitation. A node with the name of one that is down takes
+/// its place, because that is how a host returns without its disk.
 extension NodeHost {
   /// The time after its admission in which a node counts as running although it is not connected.
   private static let startupMilliseconds: UInt64 = 10_000

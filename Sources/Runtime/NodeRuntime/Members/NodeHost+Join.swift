@@ -15,7 +15,8 @@ internal import Telemetry
 internal import Wire
 
 /// The admission of new nodes. A join token or an invitation admits only the first node that uses
-/// it, unless it is for a group. A node may retry, since it cannot know whether it was admitted if the response is lost.
+/// it, unless it is for a group. A node may retry, since it cannot know whether it was admitted if
+/// the response is lost.
 extension NodeHost {
   typealias Reply = (AdmissionReply) -> Void
 
