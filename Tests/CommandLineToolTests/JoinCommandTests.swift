@@ -41,14 +41,26 @@ import Testing
     #expect(try unpack("\(plan)/node-2.tar").errors.contains("already holds a node"))
   }
 
-  @Test func `settings are merged at every run, and invalid ones change nothing`() throws {
+  @Test func `settings are merged at every run, and undone when they are taken out`() throws {
     let archive = "\(plan)/node-1.tar"
     _ = try unpack(archive, settings: #"{"zone": "a", "backup": {"directory": "b"}} // ours"#)
     #expect(try NodeConfiguration(loading: node).settings.backup?.directory == "b")
-    _ = try unpack(archive, settings: #"{"backup": null}"#)
     #expect(try unpack(archive, settings: #"{"zome": "b"}"#).errors.contains("zome"))
+    #expect(try NodeConfiguration(loading: node).settings.zone == "a")
+    _ = try unpack(archive, settings: #"{"region": "eu"}"#)
     let settings = try NodeConfiguration(loading: node).settings
-    #expect(settings.zone == "a" && settings.backup == nil)
+    #expect(settings.region == "eu" && settings.zone == "" && settings.backup == nil)
+  }
+
+  @Test func `a planned node listens in the family of the address that it is given`() throws {
+    _ = tool.transcript(
+      "node", "join", "\(plan)/node-1.tar", "--dir", node, "--advertise", "fd00::10", "--no-start")
+    let settings = try NodeSettings(contentsOf: "\(node)/node.json")
+    #expect(settings.transportListen.map(\.description) == ["[::]:4001"])
+    #expect(settings.apiListen.description == "[::]:8001")
+    // The first run named no master key.
+    #expect(try unpack("\(plan)/node-1.tar").status == 0)
+    #expect(try NodeConfiguration(loading: node).masterKey != nil)
   }
 
   @Test func `a damaged archive creates no node`() throws {
@@ -64,13 +76,12 @@ import Testing
   }
 
   @Test func `a node of a group gets its name, its protection and no vote`() throws {
+    let settings = """
+      {"name": "db-4", "transport": {"listen": ["127.0.0.1:0"]}, "api": {"listen": "127.0.0.1:0"}}
+      """
     let result = tool.transcript(
       "node", "join", "\(plan)/group.invitation", "--dir", node, "--advertise", "192.0.2.9",
-      "--settings",
-      try write(
-        #"{"name": "db-4", "transport": {"listen": ["127.0.0.1:0"]}, "api": {"listen": "127.0.0.1:0"}}"#,
-        to: "name.json"),
-      "--no-start")
+      "--settings", try write(settings, to: "name.json"), "--no-start")
     try #require(result.status == 0, "\(result.errors)")
     let loaded = try NodeConfiguration(loading: node)
     #expect(loaded.settings.apiURL == "https://db-4.db-peers.prod.svc.cluster.local:8001")

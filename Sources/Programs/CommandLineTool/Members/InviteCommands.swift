@@ -37,7 +37,7 @@ struct InviteCommands {
       failureTolerance needs. Voters are added once three nodes are ready, and validators
       once four are.
       With --count, one file admits several nodes, each under its host's name, and grants no
-      vote and no validator seat. HOST is then '*.DOMAIN', or omitted if the nodes are reached
+      vote and no seat in main. HOST is then '*.DOMAIN', or omitted if the nodes are reached
       by address. It lasts 30d by default and up to 820d; the same command renews it.
       """,
     options: options + [
@@ -92,6 +92,7 @@ struct InviteCommands {
   private init(host: String, _ session: OperatorSession, replacing old: MemberView?) throws {
     self.session = session
     self.old = old
+    guard !host.hasPrefix("*.") else { throw UsageError("a wildcard HOST needs --count") }
     guard let given = AdvertisedAddress(host, defaultPort: 1) else {
       throw UsageError("HOST is '\(host)': expected a name or an address, optionally with a port")
     }

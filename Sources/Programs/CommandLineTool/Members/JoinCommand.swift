@@ -72,6 +72,9 @@ struct JoinCommand {
     let source = try arguments.argument(0, "FILE")
     let secrets = Files.isDirectory(source) ? SecretsDirectory(path: source) : nil
     isFromDirectory = secrets != nil
+    if isFromDirectory, Files.exists(Files.resolve(NodeSettings.fileName, in: source)) {
+      throw UsageError("\(source) is a node's directory; run node start --dir with it")
+    }
     let hasUnit = ["/etc", "/lib", "/usr/lib"].contains {
       Files.exists("\($0)/systemd/system/swarmoracle@.service")
     }
@@ -161,6 +164,8 @@ struct JoinCommand {
       try run("systemctl", "enable", "--now", "--no-block", unit)
       console.error("started the service \(unit)")
     } else if process == nil {
+      // The node would report a mistake in its settings only in its log.
+      _ = try installer.options.load(directory)
       process = try NodeLauncher.thisProgram().start(directory)
       console.error(
         "started process \(process?.pid ?? 0); its log is \(path(LocalCluster.logName))")

@@ -69,7 +69,8 @@ enum JoinProgress {
         )
       }
       if isInitialMember, Files.exists("\(directory)/\(NodeConfiguration.inquiryFileName)") {
-        guard SystemClock.milliseconds > start + 5_000, let reason = obstacle(in: directory)
+        guard SystemClock.milliseconds > start + min(milliseconds / 2, 5_000),
+          let reason = obstacle(in: directory)
         else { continue }
         return .waiting(reason)
       }

@@ -30,6 +30,7 @@ enum JoinCredential {
   private init(text bytes: [UInt8], source: String) throws {
     let text = TextDecoder.text(bytes)
     let trimmed = String(decoding: text, as: UTF8.self).trimmed
+    guard !trimmed.isEmpty else { throw ConfigurationError(source: source, reason: "it is empty") }
     if trimmed.hasPrefix("sot") {
       self = .token(try JoinToken(text: String(trimmed)))
     } else if trimmed.contains("{"), !text.contains(0) {

@@ -51,15 +51,29 @@ struct NodeInstaller {
       && planned.name == NodeEncryption(directory).settings.name
   }
 
-  /// Applies `--settings` and `--founded` to the node in the directory.
+  /// Applies `--settings`, `--founded` and a master key that was missing to the existing node.
   func update() throws {
     if exists(NodeConfiguration.inquiryFileName), hasMember, arguments.has("founded") {
       try writeInquiry()
     }
+    let stored = try NodeSettings(contentsOf: path(NodeSettings.fileName))
+    var base = stored
+    if let recorded = base.masterKeyFile, !exists(recorded), let key = try namedMasterKey {
+      base.masterKeyFile = key
+    }
+    if patch != nil, exists(SettingsPatch.undoFileName) {
+      base = try SettingsPatch(contentsOf: path(SettingsPatch.undoFileName)).applied(to: base)
+    }
+    let settings = try patch?.applied(to: base) ?? base
+    // A node with a full disk must still start.
+    guard settings != stored else { return }
+    try writeUndo(for: base, in: directory)
+    try Files.replace(path(NodeSettings.fileName), with: settings.json)
+  }
+
+  private func writeUndo(for base: NodeSettings, in directory: String) throws {
     guard let patch else { return }
-    let settings = try NodeSettings(contentsOf: path(NodeSettings.fileName))
-    let patched = try patch.applied(to: settings)
-    if patched != settings { try Files.replace(path(NodeSettings.fileName), with: patched.json) }
+    try Files.replace("\(directory)/\(SettingsPatch.undoFileName)", with: patch.undo(for: base))
   }
 
   /// Takes away the access that a container engine gives to a group when it mounts a volume.
@@ -80,6 +94,7 @@ struct NodeInstaller {
       Invitation.fileNames + [
         NodeKey.fileName, Genesis.fileName, OperatorToken.fileName,
         NodeConfiguration.inquiryFileName, NodeConfiguration.refusedFileName,
+        SettingsPatch.undoFileName,
       ]
     // A container that is refused at every start must not fill its volume.
     let aside = path("not-admitted")
@@ -107,10 +122,10 @@ struct NodeInstaller {
   }
 
   private func unpack(_ archive: PlannedArchive) throws {
-    var settings = try archive.settings()
-    if settings.masterKeyFile != nil, let key = try chosenMasterKey { settings.masterKeyFile = key }
-    options.apply(to: &settings)
-    settings = try patch?.applied(to: settings) ?? settings
+    var base = try archive.settings()
+    if base.masterKeyFile != nil, let key = try namedMasterKey { base.masterKeyFile = key }
+    options.apply(to: &base)
+    let settings = try patch?.applied(to: base) ?? base
     try Files.makeDirectory(directory, mode: 0o700)
     let lock = try Directory(directory).lock()
     defer { lock.unlock() }
@@ -126,6 +141,7 @@ struct NodeInstaller {
     let skipped = [NodeConfiguration.foundedFileName, NodeConfiguration.inquiryFileName]
     try archive.unpack(
       into: directory, skipping: skipped + (hasRun ? [settings.dataDirectory] : []))
+    try writeUndo(for: base, in: directory)
     try Files.replace(path(NodeSettings.fileName), with: settings.json)
   }
 
@@ -135,11 +151,11 @@ struct NodeInstaller {
   }
 
   private func create(
-    _ base: NodeSettings, _ token: JoinToken, files contents: ClusterBootstrap.ExtraFiles
+    _ defaults: NodeSettings, _ token: JoinToken, files contents: ClusterBootstrap.ExtraFiles
   ) throws {
-    var settings = base
-    options.apply(to: &settings)
-    settings = try patch?.applied(to: settings) ?? settings
+    var base = defaults
+    options.apply(to: &base)
+    let settings = try patch?.applied(to: base) ?? base
     try checkPorts(of: settings)
     try Files.makeDirectory(directory, mode: 0o700)
     let files = try StagedFiles(in: directory, marker: NodeSettings.fileName)
@@ -151,6 +167,7 @@ struct NodeInstaller {
       }
       _ = try NodeKey.create(at: "\(staging)/\(settings.keyFile)", under: master)
       for (name, bytes) in contents { try Files.create("\(staging)/\(name)", bytes, mode: 0o600) }
+      try writeUndo(for: base, in: staging)
       try NodeConfiguration.write(
         settings, genesis: token.genesis, operatorToken: token.isInvitation ? nil : .generate(),
         joinToken: token, under: master, in: staging)
@@ -167,12 +184,8 @@ struct NodeInstaller {
     }
   }
 
-  private var chosenMasterKey: String? {
-    get throws {
-      let variable = Environment.value(NodeEncryption.environmentVariable)
-      return try (arguments.value("master-key") ?? variable ?? suppliedMasterKey).map(
-        Files.absolute)
-    }
+  private var namedMasterKey: String? {
+    get throws { try (arguments.value("master-key") ?? suppliedMasterKey).map(Files.absolute) }
   }
 
   // MARK: Settings
@@ -230,7 +243,10 @@ struct NodeInstaller {
     var settings = NodeSettings(name: name, transport: listen, api: listen.withPort(apiPort))
     settings.transportAdvertise = address
     settings.apiAdvertise = address.withPort(apiPort)
-    settings.masterKeyFile = try chosenMasterKey
+    // The variable overrides the setting at every start.
+    settings.masterKeyFile =
+      try Environment.value(NodeEncryption.environmentVariable).map(Files.absolute)
+      ?? namedMasterKey
     return settings
   }
 

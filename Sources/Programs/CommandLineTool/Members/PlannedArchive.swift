@@ -53,8 +53,10 @@ struct PlannedArchive {
 
   /// Returns a small file.
   func contents(of path: String) throws -> [UInt8] {
-    guard let entry = entries.last(where: { $0.path == path }) else {
-      throw fault("it has no \(path)")
+    let matches = entries.filter { $0.path == path }
+    guard let entry = matches.first, matches.count == 1 else {
+      throw fault(
+        "expected one node, with \(path) in the top directory, as from 'tar -C plan -c node-1'")
     }
     return try read(entry.content.lowerBound, min(entry.content.count, Self.chunkBytes))
   }

@@ -4,6 +4,10 @@ internal import Platform
 
 /// The file of `node join --settings`: a JSON merge patch (RFC 7396) for `node.json`.
 struct SettingsPatch {
+  /// The file in a node's directory with the patch that undoes the last one. A setting that is
+  /// taken out of the file, as by a rollback, thus returns to its earlier value.
+  static let undoFileName = "settings.undo"
+
   private let source: String
   private let patch: JSONValue
 
@@ -25,6 +29,19 @@ struct SettingsPatch {
   func applied(to settings: NodeSettings) throws -> NodeSettings {
     let merged = Self.merge(patch, into: try JSONValue.parse(settings.json))
     return try NodeSettings(json: merged.compact, source: source)
+  }
+
+  /// Returns the patch that restores `settings` after this one has been applied to them.
+  func undo(for settings: NodeSettings) throws -> [UInt8] {
+    JSONLayout.bytes(Self.inverse(of: patch, in: try JSONValue.parse(settings.json)))
+  }
+
+  private static func inverse(of patch: JSONValue, in target: JSONValue?) -> JSONValue {
+    guard let changes = patch.object, let target, target.object != nil else {
+      return target ?? .null
+    }
+    return .object(
+      changes.map { JSONMember(key: $0.key, value: inverse(of: $0.value, in: target[$0.key])) })
   }
 
   private static func merge(_ patch: JSONValue, into target: JSONValue?) -> JSONValue {

@@ -39,6 +39,16 @@ struct StartOptions {
     settings.transportSeeds = settings.transportSeeds + added
     guard let host else { return }
     settings.transportAdvertise = host.withPort(settings.transportAdvertise.port)
+    if host.numeric?.isIPv6 ?? false {
+      // A plan does not know the address family of the container that will run the node.
+      func inIPv6(_ address: NetworkAddress) -> NetworkAddress {
+        address.isUnspecified ? NetworkAddress(host: "::", port: address.port) ?? address : address
+      }
+      if settings.transportListen.count == 1 {
+        settings.transportListen = settings.transportListen.map(inIPv6)
+      }
+      settings.apiListen = inIPv6(settings.apiListen)
+    }
     // A name stays valid when the address changes, and the certificate may cover nothing else.
     if settings.apiAdvertise.numeric != nil || host.numeric == nil {
       settings.apiAdvertise = host.withPort(settings.apiAdvertise.port)
@@ -76,7 +86,8 @@ struct StartOptions {
 
 extension NodeSettings {
   /// Listens on all interfaces instead of a public address that none of them has, as on a cloud
-  /// machine. That exposes nothing more. A private address, such as that of a VPN, may only be late.
+  /// machine. That exposes nothing more. A private address, such as that of a VPN, may only be
+  /// late.
   mutating func listenBehindCloudNAT() {
     func reachable(_ address: NetworkAddress) -> NetworkAddress {
       guard address.isPublicIPv4, address.isForeign else { return address }

@@ -11,7 +11,8 @@ enum CredentialsCommand {
     summary: "Issue a node certificate from the CA of a secure plan", usage: "HOST…",
     details: """
       Creates a directory with api.crt and api.key for one node's names and addresses,
-      plus ca.crt and operator.hash. For a joining node, pass it to node init
+      plus ca.crt and operator.hash. It covers only the given HOSTs and loopback.
+      For a joining node, pass it to node init
       --credentials. To renew a certificate, copy api.crt and api.key into the node
       directory; the node reads them within 10 s, or at once after SIGHUP.
       If the CA's key is lost, --new-ca first creates another. ca.crt then has both CAs:

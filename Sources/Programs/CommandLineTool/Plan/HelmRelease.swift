@@ -154,8 +154,10 @@ struct HelmRelease {
       Then operate the cluster through a forwarded port:
         kubectl port-forward --namespace \(namespace) service/\(name) 8001 &
         \(ThisProgram.name) context add \(name) --dir \(directory) --api https://127.0.0.1:8001
-      Keep \(directory) secret and backed up. Only \(Self.valuesFileName) goes to Kubernetes; it has \
-      neither the operator's key and token nor the keys of the CA and the backups.
+        \(ThisProgram.name) settings backupRecipients \\
+          "$(\(ThisProgram.name) backup key \(directory)/\(Self.backupKeyFileName))"
+      Keep \(directory) secret and backed up. Only \(Self.valuesFileName) goes to Kubernetes; \
+      it has neither the operator's key and token nor the keys of the CA and the backups.
 
       """
   }

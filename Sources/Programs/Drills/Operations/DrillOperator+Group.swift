@@ -4,7 +4,6 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 internal import ScenarioLanguage
-internal import SwarmOracleClient
 
 /// The life of a group invitation's nodes, as in an autoscaling group.
 extension DrillOperator {
