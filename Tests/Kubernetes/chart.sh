@@ -21,7 +21,8 @@ has() { step "it has $1" grep -qF -e "$1" "$work/rendered.yaml"; }
 
 # Checks that Helm fails with these words.
 is_refused() {
-  if helm template "$2" "$chart" "${@:3}" >"$work/output" 2>&1 || ! grep -qF "$1" "$work/output"; then
+  if helm template "$2" "$chart" "${@:3}" >"$work/output" 2>&1 ||
+    ! grep -qF "$1" "$work/output"; then
     printf 'failed: helm does not fail with "%s"\n' "$1" >&2
     cat "$work/output" >&2
     return 1
@@ -35,10 +36,10 @@ has '/ready?safe=1'
 has 'sor1_'
 render 'existing claims and secrets' --set replicas=6 --set tls.existingSecret=issued \
   --set backups.existingClaim=shared --set foundersClaim=restored --set settings.region=eu
-has 'secretName: issued'
+has 'secretName: "issued"'
 has 'claimName: "restored"'
 render 'no backups' --set backups.enabled=false
-has '\"backup\":null'
+step 'it has no backups' test "$(grep -c /var/backups "$work/rendered.yaml")" = 0
 helm template db "$chart" "${values[@]}" --set serviceMonitor.enabled=true \
   --set serviceMonitor.tokenSecret=prometheus >"$work/rendered.yaml"
 has 'kind: ServiceMonitor'

@@ -101,7 +101,7 @@ class Release(unittest.TestCase):
             thread.join()
 
     def upgrade(self, options):
-        run(f"helm upgrade swarmoracle {CHART} --reuse-values {options} --wait --timeout 10m")
+        run(f"helm upgrade swarmoracle {CHART} --reset-then-reuse-values {options} --wait --timeout 10m")
         run("kubectl rollout status statefulset/swarmoracle --timeout 10m")
 
     def members(self):

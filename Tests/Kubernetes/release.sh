@@ -19,7 +19,8 @@ export BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker
 export CONTAINERS_STORAGE_CONF="$work/storage.conf" CONTAINERS_CONF="$work/containers.conf"
 printf '[storage]\ndriver="overlay"\ngraphroot="%s/graph"\nrunroot="%s/run"\n' "$work" "$work" \
   >"$CONTAINERS_STORAGE_CONF"
-printf '[containers]\ndefault_ulimits=["nofile=20000:20000","nproc=4096:4096"]\n' >"$CONTAINERS_CONF"
+printf '[containers]\ndefault_ulimits=["nofile=20000:20000","nproc=4096:4096"]\n' \
+  >"$CONTAINERS_CONF"
 
 # No registry is needed for a base image that is bootstrapped from Debian's packages.
 base="$PWD/.build/kubernetes/debian-12"
@@ -36,7 +37,8 @@ step 'the image' unshare --mount bash -ec '
   container="$(buildah from scratch)"
   buildah add --quiet "$container" "$1" /
   buildah commit --quiet "$container" debian:12
-  buildah build --pull-never --tag swarmoracle:1 --tag swarmoracle:2 "$2"' - "$base.tar" "$work/context"
+  buildah build --pull-never --tag swarmoracle:1 --tag swarmoracle:2 "$2"' \
+  - "$base.tar" "$work/context"
 
 unshare --net --mount --pid --fork --kill-child --mount-proc \
   Tests/Kubernetes/control-plane.sh "$work/state" \

@@ -32,6 +32,14 @@ backups:
 spreading:
   zones: ScheduleAnyway
   hosts: DoNotSchedule
+# OpenShift assigns its own IDs: set runAsUser, runAsGroup and fsGroup to null there.
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 997
+  runAsGroup: 997
+  fsGroup: 997
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
@@ -47,7 +55,7 @@ serviceMonitor:
   interval: 15s
   labels: {}
 
-# Merged into every node.json. To remove a setting again, give it the value null.
+# Merged into every node.json.
 settings: {}
 
 tls:

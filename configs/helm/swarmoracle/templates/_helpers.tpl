@@ -1,6 +1,6 @@
 {{- define "swarmoracle.selector" -}}
 app.kubernetes.io/name: swarmoracle
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end }}
 
 {{- define "swarmoracle.labels" -}}
@@ -9,7 +9,7 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{- define "swarmoracle.tlsSecret" -}}
-{{ .Values.tls.existingSecret | default (printf "%s-tls" .Release.Name) }}
+{{ .Values.tls.existingSecret | default (printf "%s-tls" .Release.Name) | quote }}
 {{- end }}
 
 {{/* The JSON merge patch that every node applies to its node.json at each start. */}}
@@ -21,8 +21,6 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- $backup := pick .Values.backups "everySeconds" "keepDays" "recipients" }}
 {{- $_ := set $backup "directory" "/var/backups/swarmoracle/archives" }}
 {{- $_ := set $settings "backup" (merge $backup ($settings.backup | default dict)) }}
-{{- else }}
-{{- $_ := set $settings "backup" nil }}
 {{- end }}
 {{- toJson $settings }}
 {{- end }}

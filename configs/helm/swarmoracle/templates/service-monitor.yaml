@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ quote .Release.Name }}
   labels: {{- include "swarmoracle.labels" . | nindent 4 }}
     {{- with .Values.serviceMonitor.labels }}{{ toYaml . | nindent 4 }}{{ end }}
 spec:
@@ -18,7 +18,7 @@ spec:
       interval: {{ .Values.serviceMonitor.interval }}
       authorization:
         credentials:
-          name: {{ required "serviceMonitor.tokenSecret must name a secret with an agent's token" .Values.serviceMonitor.tokenSecret }}
+          name: {{ required "serviceMonitor.tokenSecret must name a secret with an agent's token" .Values.serviceMonitor.tokenSecret | quote }}
           key: token
       tlsConfig:
         serverName: {{ .Release.Name }}.{{ .Release.Namespace }}.svc
