@@ -47,6 +47,8 @@ final class FaultInjector {
   private(set) var stopping: [Int: Int] = [:]
   private(set) var paused: Set<Int> = []
   private(set) var removed: Set<Int> = []
+  /// The removals that failed without a definite refusal, and so may have taken effect.
+  private var uncertainRemovals: [Int: Fault] = [:]
   /// The joiners that have not been admitted yet.
   private(set) var unadmitted: Set<Int>
   /// The nodes that have lost data or joined, and have not caught up since.
@@ -337,10 +339,31 @@ final class FaultInjector {
   }
 
   func remove(_ node: Int, _ fault: Fault) throws {
-    try inject(fault, at: node) {
-      try sendAsOperator("DELETE", "/v1/members/\(ids[node])")
-      removed.insert(node)
+    do {
+      try inject(fault, at: node) {
+        try sendAsOperator("DELETE", "/v1/members/\(ids[node])")
+        removed.insert(node)
+      }
+    } catch {
+      if !Self.isDefiniteRefusal(error) { uncertainRemovals[node] = fault }
+      throw error
     }
+  }
+
+  /// Repeats the removals whose outcome is unknown, so that the checks know who is a member.
+  func finishRemovals() throws {
+    for (node, fault) in uncertainRemovals.sorted(by: { $0.key < $1.key })
+    where !removed.contains(node) {
+      do {
+        try remove(node, fault)
+      } catch let error where Self.isDefiniteRefusal(error) {
+        continue
+      }
+    }
+  }
+
+  private static func isDefiniteRefusal(_ error: any Error) -> Bool {
+    (error as? APIRefusal).map { $0.status < 500 } ?? false
   }
 
   /// Sends an operator request to any serving node.

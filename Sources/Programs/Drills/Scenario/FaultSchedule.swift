@@ -95,6 +95,7 @@ final class FaultSchedule {
       try FlipRepair(node: node, files: files, injector: injector, context: context).run()
     }
     try joins?.finish(injector)
+    try injector.finishRemovals()
     updateMonitor()
   }
 
