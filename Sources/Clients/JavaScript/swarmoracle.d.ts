@@ -3410,6 +3410,10 @@ export interface MemberChange {
   chains: Array<string>;
   /** The time until which an invitation can be used. */
   expiresAt: string;
+  /** For a group invitation: the most nodes that it has. */
+  count?: number;
+  /** For a group invitation: its nodes. */
+  nodes?: Array<string>;
 }
 
 export interface MemberPlan {
@@ -3939,8 +3943,8 @@ export interface NodeResource {
   control(options?: CallOptions): Promise<Control>;
   /** Reports liveness. Returns 503 if a threshold in the query is exceeded. */
   health(options?: CallOptions & { maxPendingWrites?: number; maxPendingReads?: number; maxPendingBundles?: number; maxBehindBundles?: number }): Promise<Health>;
-  /** Reports readiness to serve agents. With quorum=1, also requires a reachable quorum. */
-  ready(options?: CallOptions & { quorum?: boolean }): Promise<Ready>;
+  /** Reports readiness to serve agents. With quorum=1, also requires a reachable quorum; with safe=1, that another node can be stopped. */
+  ready(options?: CallOptions & { quorum?: boolean; safe?: boolean }): Promise<Ready>;
   /** Returns metrics in the Prometheus text format. */
   metrics(options?: CallOptions): Promise<string>;
   /** Returns the API description as OpenAPI 3.0.3. */

@@ -1641,7 +1641,7 @@ const operations = {
     injectFaults: { method: "PUT", path: "/v1/control/faults", args: ["holder", "seconds"], body: ["holder", "seconds", "seed", "faults"], read: true },
     control: { method: "GET", path: "/v1/control" },
     health: { method: "GET", path: "/health", query: ["maxPendingWrites", "maxPendingReads", "maxPendingBundles", "maxBehindBundles"] },
-    ready: { method: "GET", path: "/ready", query: ["quorum"] },
+    ready: { method: "GET", path: "/ready", query: ["quorum", "safe"] },
     metrics: { method: "GET", path: "/metrics", text: true },
     description: { method: "GET", path: "/openapi.json" },
     description31: { method: "GET", path: "/openapi-3.1.json" },

@@ -3730,6 +3730,10 @@ class MemberChange(Model):
     """The chains that the signature covers."""
     expires_at: str
     """The time until which an invitation can be used."""
+    count: int | None
+    """For a group invitation: the most nodes that it has."""
+    nodes: list[str] | None
+    """For a group invitation: its nodes."""
 
 
 class MemberPlan(Model):
@@ -7084,17 +7088,19 @@ class NodeResource(Resource):
         self,
         *,
         quorum: bool | None = None,
+        safe: bool | None = None,
         timeout: float | None = None,
     ) -> Ready:
-        """Reports readiness to serve agents. With quorum=1, also requires a reachable quorum.
+        """Reports readiness to serve agents. With quorum=1, also requires a reachable quorum; with safe=1, that another node can be stopped.
 
         quorum: Whether to require a reachable quorum and a known Raft leader.
+        safe: Whether to require that this node has caught up, so that another can be stopped.
         """
         return self._client.call(
             Ready,
             "GET",
             "/ready",
-            query=given({"quorum": quorum}),
+            query=given({"quorum": quorum, "safe": safe}),
             timeout=timeout,
         )
 
@@ -11173,17 +11179,19 @@ class AsyncNodeResource(AsyncResource):
         self,
         *,
         quorum: bool | None = None,
+        safe: bool | None = None,
         timeout: float | None = None,
     ) -> Ready:
-        """Reports readiness to serve agents. With quorum=1, also requires a reachable quorum.
+        """Reports readiness to serve agents. With quorum=1, also requires a reachable quorum; with safe=1, that another node can be stopped.
 
         quorum: Whether to require a reachable quorum and a known Raft leader.
+        safe: Whether to require that this node has caught up, so that another can be stopped.
         """
         return await self._client.call(
             Ready,
             "GET",
             "/ready",
-            query=given({"quorum": quorum}),
+            query=given({"quorum": quorum, "safe": safe}),
             timeout=timeout,
         )
 
