@@ -50,6 +50,20 @@ struct Harness {
     now = end
   }
 
+  /// Advances the clock while the peers ack every ping, so that each period starts a new probe.
+  mutating func waitAnsweringPings(milliseconds: Int) {
+    for _ in 0..<milliseconds {
+      let answered = effects.sends.count
+      wait(.milliseconds(1))
+      for send in effects.sends.dropFirst(answered) {
+        guard case .ping(let sequence, let target, _) = send.message.body else { continue }
+        let ack = MembershipMessage(
+          incarnation: 1, load: 0, body: .ack(sequence: sequence, target: target), updates: [])
+        step(.received(ack, from: send.node, over: .datagram))
+      }
+    }
+  }
+
   mutating func receiveAlive(_ index: Int, incarnation: UInt64 = 1) {
     let node = Harness.peer(index)
     receive(
@@ -146,7 +160,7 @@ struct Harness {
     for clock in [start, start - 30_000, start - 3_600_000] {
       harness.clockMilliseconds = clock
       harness.effects.removeAll()
-      harness.wait(.seconds(1))
+      harness.waitAnsweringPings(milliseconds: 2_000)
       let reported = harness.effects.sends.compactMap {
         $0.message.clockMilliseconds(over: $0.channel)
       }
