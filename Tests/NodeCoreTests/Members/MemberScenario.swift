@@ -44,6 +44,7 @@ struct MemberScenario: Sendable {
   static let cluster = ClusterID(digest: Digest(words: 1, 2, 3, 4))
   private static let nodeCount = 8
 
+  var protocolVersion = ChangeTerms.protocolVersion
   var changes: [Change] = []
   /// The number of initial members, all voters. The other nodes are not in the Raft configuration.
   var founders = 5
@@ -102,7 +103,7 @@ struct MemberScenario: Sendable {
   }
 
   private func reconcilerAfterRoles() throws -> MemberReconciler {
-    var cluster = try Cluster(founders, protocolVersion: ChangeTerms.protocolVersion)
+    var cluster = try Cluster(founders, protocolVersion: protocolVersion)
     var observer = 0
     if !roles.isEmpty {
       _ = try cluster.elect()
