@@ -171,6 +171,12 @@ class Founding(FleetCase):
         self.lose(1)
         self.unpack(1)
         eventually(lambda: self.assertIn("the cluster has run before", self.log(1)))
+        # Its archive names no other member, and it takes no data from an unknown key.
+        eventually(lambda: self.assertIn("the key is unknown", self.log(1)))
+        self.assertNotIn("founding a new cluster", self.log(1))
+        kill(1)
+        shutil.copy(self.home / "h2/node/peers", self.home / "h1/node/peers")
+        self.unpack(1)
         eventually(lambda: self.request(1, "GET", "/ready?quorum=1"))
 
     def test_nodes_that_wait_to_join_do_not_keep_a_cluster_from_being_founded(self):
