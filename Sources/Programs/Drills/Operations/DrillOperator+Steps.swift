@@ -97,10 +97,12 @@ extension DrillOperator {
 
   /// Runs a `member` command until it succeeds: a fault can get it refused.
   private func member(_ arguments: [String]) throws {
-    let target = [
+    var target = [
       "--api", roster.members.map { self[$0].api }.joined(separator: ","), "--token-file",
-      cluster.file.operatorTokenFile, "--timeout", "2m",
+      cluster.file.operatorTokenFile,
     ]
+    let waitsForChange = arguments[0] != "revoke"
+    if waitsForChange { target += ["--timeout", "2m"] }
     _ = try retry("member \(arguments[0])") {
       try context.command(["member"] + arguments + target, meanwhile: endFaultIfDue)
     }
