@@ -38,7 +38,8 @@ extension MemoryReplication {
   package func isCovered(_ member: NodeID) -> Bool {
     directory.spaces.allSatisfy { space in
       let replicas = replicaSet(of: space)
-      return !replicas.contains(member) || replicas.contains { $0 != member && isReachable($0) }
+      guard replicas.contains(member) else { return true }
+      return replicas.contains { $0 != member && isReachable($0) }
     }
   }
 

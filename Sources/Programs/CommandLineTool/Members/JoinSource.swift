@@ -3,7 +3,7 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// What makes a host a node of a cluster.
+/// The credential with which a host joins a cluster.
 enum JoinCredential {
   /// The directory of an initial member, from `cluster plan --archives`.
   case archive(PlannedArchive)

@@ -2,7 +2,7 @@ internal import Configuration
 internal import Platform
 internal import ProgramKit
 
-/// What only the host knows about a node's addresses, for `node start` and `node join`.
+/// The host-specific address options of `node start` and `node join`.
 struct StartOptions {
   static let seedsOption = Option.value(
     "seeds", "HOST:PORT,…", "peer addresses to try if the known ones have changed")

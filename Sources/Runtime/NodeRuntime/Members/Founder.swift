@@ -15,7 +15,7 @@ internal import Telemetry
 /// One peer's word that the cluster has run is enough, since that is the safe assumption. The
 /// opposite needs the word of every other initial member. Only a member without data asks, so a
 /// request is its sender's word too, and the members of a new cluster finish together.
-final class Founder: StartupErrand {
+final class Founder: StartupTask {
   /// The time for members that have joined since to respond at a seed, or to dial this node.
   private static let listeningMilliseconds = 2_000
   /// The same for the only initial member, which has no other witness.

@@ -12,7 +12,7 @@ internal import Wire
 
 /// The first state of a node that is not a member yet. It requests admission from all known
 /// members, with the guest key, until the join token expires.
-final class Joiner: StartupErrand {
+final class Joiner: StartupTask {
   private enum Request {
     /// Whether the node has the encryption and TLS of the members.
     case inquiry

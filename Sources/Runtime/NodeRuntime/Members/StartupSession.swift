@@ -11,8 +11,8 @@ internal import ServiceKit
 internal import SwarmRuntime
 internal import Telemetry
 
-/// What a node needs from the members before it can open its stores.
-protocol StartupErrand: AnyObject {
+/// An exchange with the members that must finish before a node opens its stores.
+protocol StartupTask: AnyObject {
   /// The reason why it has not finished.
   var status: String { get }
   /// Sends the requests that are due. Called every second, and for each new connection.
@@ -26,7 +26,7 @@ protocol StartupErrand: AnyObject {
   func respond(to request: [UInt8], from member: PeerKey) -> [UInt8]?
 }
 
-/// The connections of a `StartupErrand`, on the node's own ports. Meanwhile it reports what stands
+/// The connections of a `StartupTask`, on the node's own ports. Meanwhile it reports what stands
 /// in the way in the log and at `/ready`.
 final class StartupSession: OutboundOnlyDelegate {
   /// The peers of a session.
@@ -49,7 +49,7 @@ final class StartupSession: OutboundOnlyDelegate {
   private let loop: EventLoop
   private let names: [NodeID: String]
   private let startedMilliseconds = SystemClock.wallMilliseconds
-  private weak var errand: (any StartupErrand)?
+  private weak var task: (any StartupTask)?
   private weak var transport: QUICTransport?
   private var pending: [RequestID: PeerKey] = [:]
   /// The addresses to which the path MTU is too small, with the bytes that pass.
@@ -75,10 +75,10 @@ final class StartupSession: OutboundOnlyDelegate {
   /// The peers that have yet to respond to a request. Lookup only.
   var awaitedPeers: Set<PeerKey> { Set(pending.values) }
 
-  /// Runs an errand under the key of `seed` until it calls `finish`. Throws
+  /// Runs a task under the key of `seed` until it calls `finish`. Throws
   /// `SnapshotDownload.Stopped` after a signal.
-  func run(_ errand: any StartupErrand, as seed: Digest) throws {
-    self.errand = errand
+  func run(_ task: any StartupTask, as seed: Digest) throws {
+    self.task = task
     let own = try NodeStart.transportConfiguration(configuration, seed: loop.now())
     let quic = QUICConfiguration(
       identitySeed: seed.bytes, bindAddresses: own.bindAddresses, jitterSeed: loop.now())
@@ -125,9 +125,9 @@ final class StartupSession: OutboundOnlyDelegate {
   }
 
   private func tick() {
-    guard result == nil, let errand else { return }
-    logIfDue(errand.status)
-    errand.proceed()
+    guard result == nil, let task else { return }
+    logIfDue(task.status)
+    task.proceed()
     loop.schedule(at: loop.now() + 1_000_000_000) { [weak self] in self?.tick() }
   }
 
@@ -155,7 +155,8 @@ final class StartupSession: OutboundOnlyDelegate {
     let connected = dialler.contacts.filter { dialler.connections[$0.key] != nil }
     var groups: [(reason: String, members: [String])] = []
     for contact in connected.isEmpty ? dialler.contacts : connected {
-      let isUnresolved = contact.addresses.allSatisfy { dialler.resolved[$0]?.isEmpty == true }
+      let lookups = contact.addresses.map { dialler.resolved[$0] }
+      let isUnresolved = lookups.allSatisfy { $0?.isEmpty == true }
       let unresolved = "no address of the family of transport.listen is known; check DNS"
       guard let reason = failures[contact.key] ?? (isUnresolved ? unresolved : nil) else {
         continue
@@ -178,7 +179,7 @@ final class StartupSession: OutboundOnlyDelegate {
       return .json(
         (["status": "alive", "version": .string(NodeProgram.version)] as JSONValue).compact)
     }
-    let report = ConditionReport(condition, errand?.status, sinceMilliseconds: startedMilliseconds)
+    let report = ConditionReport(condition, task?.status, sinceMilliseconds: startedMilliseconds)
     return AgentAPI.response(
       of: APIProblem(notReady: [report], atMilliseconds: SystemClock.wallMilliseconds))
   }
@@ -190,7 +191,8 @@ final class StartupSession: OutboundOnlyDelegate {
       return "the path MTU is \(bytes + address.headerBytes) bytes; raise it to at least \(mtu)"
     }
     if case .refusedByPeer = reason { return "the join token is unknown there or has expired" }
-    if listen.allSatisfy(\.isLoopback), NetworkAddress(address.description)?.isLoopback == false {
+    let isPeerRemote = NetworkAddress(address.description)?.isLoopback == false
+    if listen.allSatisfy(\.isLoopback), isPeerRemote {
       return
         "unreachable from the loopback address \(listen[0]), which peers cannot reach "
         + "either; set transport.listen and transport.advertise in node.json"
@@ -223,7 +225,7 @@ final class StartupSession: OutboundOnlyDelegate {
     dialler?.connected(key, id)
     if dialler?.index(of: key) != nil { addresses[key] = address }
     failures[key] = nil
-    if result == nil { errand?.proceed() }
+    if result == nil { task?.proceed() }
   }
 
   func transport(
@@ -239,23 +241,23 @@ final class StartupSession: OutboundOnlyDelegate {
   ) {
     failures[key] = explanation(of: reason, at: address)
     dialler?.failed(key, at: address)
-    if case .refusedByPeer = reason { errand?.keyWasRefused(by: key) }
+    if case .refusedByPeer = reason { task?.keyWasRefused(by: key) }
   }
 
   func transport(_ transport: QUICTransport, receivedRequest frame: [UInt8], id: RequestID) {
     guard let key = transport.statistics(id.connection)?.key,
-      let response = errand?.respond(to: frame, from: key)
+      let response = task?.respond(to: frame, from: key)
     else { return transport.cancel(id) }
     _ = transport.respond(to: id, frame: response, last: true)
   }
 
   func transport(_ transport: QUICTransport, receivedResponse frame: [UInt8], id: RequestID) {
-    if let member = pending.removeValue(forKey: id) { errand?.receive(frame, from: member) }
+    if let member = pending.removeValue(forKey: id) { task?.receive(frame, from: member) }
   }
 
   func transport(_ transport: QUICTransport, responseEnded id: RequestID, reason: ResponseEnd) {
     guard let member = pending.removeValue(forKey: id) else { return }
     record("its response was lost (\(reason))", for: member)
-    if case .cancelledByPeer = reason { errand?.requestWasRejected(by: member) }
+    if case .cancelledByPeer = reason { task?.requestWasRejected(by: member) }
   }
 }
