@@ -180,6 +180,15 @@ struct AvailabilityTests {
     #expect(ProgressCheck.evaluate(calls: [call], [level]).isMet == isMet)
   }
 
+  @Test(arguments: [true, false])
+  func `faults in quick succession excuse a failed call only in an outage`(isOutage: Bool) {
+    let faults = stride(from: 2_000 as UInt64, to: 3_000, by: 50).map { phase("isolate", $0) }
+    let level = level([quiet] + faults) { _, call in isOutage && call >= 2_000 ? nil : call + 60 }
+    let call = WriteAttempt(
+      tier: .final, call: ms(2_200), returned: ms(2_700), outcome: .refused, node: 0)
+    #expect(ProgressCheck.evaluate(calls: [call], [level]).isMet == isOutage)
+  }
+
   @Test func `the verdict has each phase as text and as JSON`() throws {
     let phases = [quiet, phase("kill 1,2", 2_000, stopped: [0, 1])]
     let level = level(phases) { _, call in call < 2_000 ? call + 20 : nil }

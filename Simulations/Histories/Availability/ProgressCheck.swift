@@ -87,7 +87,7 @@ package enum ProgressCheck {
         let level = levels.first(where: { $0.tier == call.tier })
       else { return false }
       let during = level.cluster.filter { $0.end >= call.call && $0.start <= returned }
-      return !during.isEmpty && during.allSatisfy { $0.status != .unserved }
+      return !during.isEmpty && during.allSatisfy { provesService($0, by: returned) }
     }
     let first = failed.first.map { call in
       let since = Milliseconds.brief(call.call - min(call.call, levels[0].phases[0].start))
@@ -96,6 +96,16 @@ package enum ProgressCheck {
     return .init(
       "agents succeed while some node serves their level", actual: first ?? "as expected",
       isMet: failed.isEmpty)
+  }
+
+  /// A phase that is shorter than a probe's limit decides nothing, so such a probe counts only if
+  /// it was acknowledged in time.
+  private static func provesService(_ sample: LevelProbes.Sample, by instant: UInt64) -> Bool {
+    switch sample.status {
+    case .served: true
+    case .unserved: false
+    case .inFlight: sample.isClosed && sample.end <= instant
+    }
   }
 
   private static func bound(in phase: FaultPhase, _ quorums: Quorums) -> UInt64 {
