@@ -150,6 +150,18 @@ struct AvailabilityTests {
     #expect(!ProgressCheck.evaluate([level], quorums: quorums(phases), syncTime: 0).isMet)
   }
 
+  @Test func `a node that restarts at once gets another failover`() {
+    var log = PhaseLog(first: quiet)
+    for time: UInt64 in [2_000, 4_000] {
+      log.add(phase("kill 1", time, stopped: [0]))
+      log.add(phase("start 1", time + 1, isDisruptive: false))
+    }
+    let level = level(log.phases) { node, call in
+      node == 0 && (2_000..<5_200).contains(call) ? nil : call + 5
+    }
+    #expect(ProgressCheck.evaluate([level], quorums: quorums(log.phases), syncTime: 0).isMet)
+  }
+
   @Test func `the time between two probes is not held against a node`() {
     let attempts = [(0, 1, false), (2_000, 2_001, false), (4_000, 4_005, true)].map {
       (call: UInt64, returned: UInt64, isServed: Bool) in

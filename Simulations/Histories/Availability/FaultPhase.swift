@@ -19,6 +19,8 @@ package struct FaultPhase: Equatable, Sendable {
   package var isDisruptive = false
   /// The nodes that do not run, or are not members.
   package var stopped: Set<Int> = []
+  /// The nodes that stopped and started again as the phase began.
+  package var restarted: Set<Int> = []
   /// The nodes that run, but are paused or have a fault of their disk, data or clock.
   package var impaired: Set<Int> = []
   /// The links that drop or hold back everything.

@@ -15,6 +15,7 @@ package struct PhaseLog: Sendable {
     var merged = FaultPhase("\(last.label), \(next.label)", from: last.start)
     merged.isDisruptive = last.isDisruptive || next.isDisruptive
     merged.stopped = next.stopped
+    merged.restarted = last.restarted.union(last.stopped).subtracting(next.stopped)
     merged.impaired = next.impaired
     merged.blocked = next.blocked
     merged.delayMax = next.delayMax

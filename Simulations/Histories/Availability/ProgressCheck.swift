@@ -53,7 +53,7 @@ package enum ProgressCheck {
   }
 
   /// Returns a probe's wait up to the end of each phase in which its node still owes the level,
-  /// and the limit by then. Only a change of who reaches whom allows another failover.
+  /// and the limit by then. Only a restart or a change of who reaches whom allows another failover.
   private static func waits(
     of sample: LevelProbes.Sample, in level: LevelProbes, _ quorums: [Quorums],
     _ isOwed: (_ phase: Int) -> Bool
@@ -67,7 +67,7 @@ package enum ProgressCheck {
       if index > sample.phase {
         let isChanged =
           quorums[index].groups != quorums[index - 1].groups
-          || phase.blocked != level.phases[index - 1].blocked
+          || phase.blocked != level.phases[index - 1].blocked || !phase.restarted.isEmpty
         if isChanged { failovers = min(failovers + 1, failoversMax) }
       }
       largestBound = max(largestBound, bound(in: phase, quorums[index]))
