@@ -82,6 +82,32 @@ package final class Checkpointer: Sendable {
     }
   }
 
+  /// Works toward an empty log, whose old frames have deleted rows. Call it between the writer's
+  /// transactions until it returns true. It waits neither for a long copy nor for a long reader.
+  ///
+  /// With `cleaningPages`, it first zeroes the `UnallocatedSpace` that an earlier release has left.
+  package func truncateLog(_ writer: SQLiteConnection, cleaningPages: Bool = false)
+    throws(SQLiteError) -> Bool
+  {
+    _ = try advance(writer)
+    let isShort = writer.walPages <= pagesMax / 4
+    let isIdle = phase.update { phase in
+      guard case .idle = phase else { return false }
+      if !isShort { phase = .requested(pages: writer.walPages) }
+      return isShort
+    }
+    guard isIdle else { return false }
+    return try BackgroundJob.checkpoint.hold { () throws(SQLiteError) in
+      // Only the writer starts checkpoints, so none writes a page meanwhile.
+      if cleaningPages, try !writer.cleanNextPages() { return false }
+      return try writer.withShortBusyTimeout { () throws(SQLiteError) in
+        // A blocked truncation would not record that it has checkpointed the whole log.
+        try writer.checkpointUnlessBlocked()
+        return try writer.checkpointUnlessBlocked(truncating: true) != nil
+      }
+    }
+  }
+
   /// Starts a checkpoint if the log is long. Call after the writer's commits.
   package func observe(_ writer: SQLiteConnection) {
     guard writer.walPages >= pagesMax else { return }

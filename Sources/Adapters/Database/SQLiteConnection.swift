@@ -8,6 +8,11 @@ internal import Records
 /// Opened without SQLite's own mutexes: a connection lives inside a `Mutex`, or belongs to the
 /// thread that opened it with `SQLiteFile.open`.
 package final class SQLiteConnection {
+  private static let busyTimeoutMilliseconds: Int32 = 10_000
+  private static let cleanedPagesPerStep = 1_024
+
+  /// The progress of `cleanNextPages`.
+  private var cleanedPageCount = 0
   /// The capacity of the prepared statement cache.
   package static let statementsMax = 64
 
@@ -49,7 +54,7 @@ package final class SQLiteConnection {
     walPageCount.initialize(to: 0)
     guard status == SQLITE_OK else { throw SQLiteConnection.error(status, of: handle, in: path) }
     _ = unsafe sqlite3_extended_result_codes(handle, 1)
-    _ = unsafe sqlite3_busy_timeout(handle, 10_000)
+    _ = unsafe sqlite3_busy_timeout(handle, SQLiteConnection.busyTimeoutMilliseconds)
     try check(unsafe csqlite_disable_checkpoint_on_close(handle), in: "NO_CKPT_ON_CLOSE")
     try check(unsafe csqlite_set_defensive(handle), in: "DEFENSIVE")
     if isEncrypted { try prepareForEncryption() }
@@ -90,7 +95,7 @@ package final class SQLiteConnection {
     try enableWriteAheadLog()
     // Expired and pruned texts must not stay in free space.
     try execute("PRAGMA secure_delete=ON")
-
+    _ = try integer("PRAGMA max_page_count=\(UnallocatedSpace.pageCountMax)")
     try execute("PRAGMA wal_autocheckpoint=0")
     _ = unsafe sqlite3_wal_hook(
       handle,
@@ -190,6 +195,43 @@ package final class SQLiteConnection {
   /// Checkpoints the entire write-ahead log, syncs the database and truncates the log.
   package func checkpointAndTruncate() throws(SQLiteError) {
     _ = try checkpoint(SQLITE_CHECKPOINT_TRUNCATE)
+  }
+
+  /// Zeroes the `UnallocatedSpace` of the next pages in place, and returns whether all are done. No
+  /// checkpoint may be running. A torn write is harmless, since no other byte changes; that does
+  /// not hold for an encrypted file, which is skipped.
+  func cleanNextPages() throws(SQLiteError) -> Bool {
+    guard try !SQLiteFile(path: path).isEncrypted else { return true }
+    var pointer: UnsafeMutablePointer<sqlite3_file>?
+    try check(
+      unsafe sqlite3_file_control(handle, "main", SQLITE_FCNTL_FILE_POINTER, &pointer),
+      in: "cleaning of \(path)")
+    guard let file = pointer, let methods = file.pointee.pMethods?.pointee else { return true }
+    var page = [UInt8](repeating: 0, count: 4_096)
+    for _ in 0..<SQLiteConnection.cleanedPagesPerStep {
+      let offset = Int64(cleanedPageCount * page.count)
+      let status = unsafe methods.xRead(file, &page, Int32(page.count), offset)
+      if status == .shortRead {
+        try syncDatabase()
+        return true
+      }
+      try check(status, in: "cleaning of \(path)")
+      if let clean = page.withUnsafeBytes(UnallocatedSpace.zeroed) {
+        try check(
+          unsafe methods.xWrite(file, clean, Int32(clean.count), offset), in: "cleaning of \(path)")
+      }
+      cleanedPageCount += 1
+    }
+    return false
+  }
+
+  /// Runs `body` with a wait for other connections that is too short to delay a write.
+  func withShortBusyTimeout<Value>(_ body: () throws(SQLiteError) -> Value) throws(SQLiteError)
+    -> Value
+  {
+    _ = unsafe sqlite3_busy_timeout(handle, 20)
+    defer { _ = unsafe sqlite3_busy_timeout(handle, SQLiteConnection.busyTimeoutMilliseconds) }
+    return try body()
   }
 
   private func checkpoint(_ kind: Int32) throws(SQLiteError) -> Checkpoint {

@@ -83,7 +83,13 @@ enum PlatformVFS {
       },
       xWrite: { file, bytes, count, offset in
         VirtualFile.status(or: .writeFailed) { () throws(IOError) in
-          try object(file).write(.init(start: bytes, count: Int(count)), at: Int(offset))
+          let buffer = UnsafeRawBufferPointer(start: bytes, count: Int(count))
+          guard object(file) is PagesFile, let page = UnallocatedSpace.zeroed(buffer) else {
+            return try object(file).write(buffer, at: Int(offset))
+          }
+          return try page.span.withUnsafeBytes { (page) throws(IOError) in
+            try object(file).write(page, at: Int(offset))
+          }
         }
       },
       xTruncate: { file, size in
