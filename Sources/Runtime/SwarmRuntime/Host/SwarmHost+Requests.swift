@@ -61,14 +61,12 @@ extension SwarmHost {
 
   /// Sends a pull. Returns true if it failed immediately and the core was notified.
   ///
-  /// No pull starts under backpressure: flow control throttles pushes, but not responses.
+  /// No pull starts under backpressure: flow control throttles pushes, but not responses. That is
+  /// no failure of the peer, so it must not grow the backoff, which would outlast a full disk.
   private func send(_ pull: GossipEffects.Pull) -> Bool {
     let frame = [RequestKind.pull.rawValue] + pull.request.encoded
-    guard !links.arePaused else {
-      step(.pullEnded(pull.identifier, .failed))
-      return true
-    }
-    guard let request = links.request(frame, of: pull.peer, ifSilent: .fail) else {
+    guard !links.arePaused, let request = links.request(frame, of: pull.peer, ifSilent: .fail)
+    else {
       step(.pullEnded(pull.identifier, .unavailable))
       return true
     }
