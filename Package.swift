@@ -140,7 +140,7 @@ let cores: [Target] = [
     ["Primitives", "Wire", "Crypto", "Merkle", "Records", "CoreKit"]),
   module("RaftCore", in: "Cores", ["Primitives", "Wire", "Records", "CoreKit"]),
   module("ControlCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records"]),
-  module("WebhookCore", in: "Cores", ["Primitives", "Records", "ControlCore"]),
+  module("WebhookCore", in: "Cores", ["Primitives", "Records", "ControlCore", "Operations"]),
   module("BFTCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
   module(
     "ExecutionCore", in: "Cores",

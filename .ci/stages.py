@@ -56,6 +56,7 @@ PHASES = [
         Stage("export", f"{SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
         Stage("sink-contracts", f"{SUITE} sink_contracts", SAME),
         Stage("retention", f"{SUITE} retention", SAME),
+        Stage("erasure", f"{SUITE} erasure", "{} Markers"),
         Stage("lifetimes", f"{SUITE} lifetimes", "{} Erasure"),
         Stage("lifetimes-swarm", f"{OTHER_SWARM} {SUITE} lifetimes"),
         Stage("export-swarm", f"{OTHER_SWARM} {SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),

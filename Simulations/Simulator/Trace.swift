@@ -55,6 +55,7 @@ extension SwarmEvent {
     case .headerLoaded(let header, _): header.digest.words.0
     case .answersLoaded(let loads): 0x111 + UInt64(loads.count) << 16
     case .snapshotRetained(let cut): 0x10f + UInt64(cut.count) << 16
+    case .historyAged(let frontier): 0x1ff + UInt64(frontier.count) << 16
     case .pruned(let heads): heads.reduce(0x110) { $0 &* 31 ^ $1.digest.words.0 }
     case .phases(let questions): 0x112 + UInt64(questions.inProgress.count) << 16
     case .expired(let page): 0x113 + page.nextHeight << 16
@@ -91,6 +92,7 @@ extension SwarmEvent {
     case .headerLoaded(let header, _): "loaded header \(header.header.number)"
     case .answersLoaded(let loads): "has read answers at rest, asked for by \(loads.count) names"
     case .snapshotRetained(let cut): "serves snapshots from a cut of \(cut.count) lanes on"
+    case .historyAged(let frontier): "has old bundles in \(frontier.count) lanes"
     case .pruned(let heads):
       "has let go of "
         + heads.map { "\($0.lane.digest.short)/\($0.number)" }.joined(separator: " ")

@@ -207,6 +207,22 @@ class Retention(ExportCase):
         self.assertEqual([database.count(table) for table in tables], [0, 0, 1])
         self.assertEqual(database.query("SELECT sum(answers) FROM activity_1min"), [{"sum": 3}])
 
+    def test_rows_that_a_restore_lost_can_be_erased(self):
+        database = Postgres(self)
+        self.tool("backup create swarm/node-1 --to backups")
+        lost = self.register("a lost agent")["id"]
+        question, _ = self.decide("abb", "b", text="Is this a lost question?")
+        self.tool(f"export {database.flags} --once")
+        self.tool(f"erase agent {question} {self.admin}", 1)
+        self.restore("first")
+        self.tool(f"export {database.flags} --once")
+        for text in "a lost agent", "lost question", "canary":
+            self.assertIn(text, str(database.query("TABLE lost_rows")))
+        for kind, subject in ("question", question), ("agent", lost):
+            self.assertIn("does not have that ID", self.tool(f"erase {kind} {subject} {self.admin}"))
+        self.tool(f"export {database.flags} --once")
+        self.assertNotRegex(str(database.query("TABLE lost_rows")), "a lost agent|lost question|canary")
+
     def test_a_wrong_clock_at_a_start_expires_nothing_once_it_is_corrected(self):
         question, _ = self.decide("abb", "b")
         self.retain(3600)

@@ -140,6 +140,25 @@ class Questions(Case):
         self.refused("forbidden", plain.questions.ask, QUESTION)
         self.assertTrue(self.asker.outcome(self.settle(["Canberra"] * 2)).conclusive)
 
+    def test_a_revoked_agent_is_not_awaited_and_stays_in_the_electorate(self):
+        ids = [agent.agents.me().id for agent in self.agents]
+        question = self.asker.questions.ask(QUESTION, respondents=ids, minimum_answers=1).id
+        for revoked in ids[1:]:
+            self.admin.agents.revoke(revoked)
+        self.agents[0].answers.submit(question, value="Canberra")
+        # It has ended, long before its deadline, and one of three is no majority.
+        self.assertRaises(Inconclusive, self.asker.outcome, question)
+
+    def test_the_admin_frees_the_panel_of_a_revoked_owner(self):
+        members = [agent.agents.me().id for agent in self.agents]
+        self.asker.panels.put("swarm", members=members)
+        self.refused("forbidden", self.admin.panels.delete, "swarm")
+        self.admin.agents.revoke(self.asker.agents.me().id)
+        successor = self.agent("successor")
+        self.admin.spaces.erase(successor.panels.get("swarm").space)
+        self.admin.panels.delete("swarm")
+        self.assertEqual(successor.panels.put("swarm", members=members).owner, successor.agents.me().id)
+
     def test_a_token_alone_signs_nothing(self):
         writes = (self.asker, ["agent", "ask", QUESTION]), (self.admin, ["agent", "register", "--name", "forged"])
         for client, words in writes:

@@ -9,7 +9,7 @@ unset SWARMORACLE_API SWARMORACLE_TOKEN
 
 suite="${2:?usage: suite.sh EXECUTABLE SUITE}"
 case "$suite" in
-  export | lifetimes) needs postgresql nats-server ;;
+  erasure | export | lifetimes) needs postgresql nats-server ;;
   retention) needs postgresql nats-server libfaketime ;;
   sink_contracts) needs postgresql pgbouncer nats-server openssl ;;
   failover) needs haproxy ;;

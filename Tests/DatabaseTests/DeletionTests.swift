@@ -7,8 +7,9 @@ import Testing
 /// Tests that deleted rows leave a database's files.
 @Suite struct DeletionTests {
   /// Returns the numbers that follow a `~` in a file.
-  private static func numbers(in path: String) -> Set<Int> {
-    let parts = (Files.contents(of: path) ?? []).split(separator: UInt8(ascii: "~"))
+  private static func numbers(in path: String) throws -> Set<Int> {
+    let file = try DiskFile(reading: path)
+    let parts = try file.read(at: 0, upTo: file.byteCount()).split(separator: UInt8(ascii: "~"))
     return Set(parts.compactMap { Int(String(decoding: $0.prefix(6), as: UTF8.self)) })
   }
 
@@ -26,7 +27,7 @@ import Testing
     }
     try writer.execute("DELETE FROM texts WHERE number % 3 = 0; COMMIT")
     try writer.checkpointAndTruncate()
-    #expect(Self.numbers(in: file.path) == Set(all.filter { !$0.isMultiple(of: 3) }))
+    #expect(try Self.numbers(in: file.path) == Set(all.filter { !$0.isMultiple(of: 3) }))
     #expect(try writer.text("PRAGMA integrity_check") == "ok")
   }
 
@@ -43,7 +44,7 @@ import Testing
     try Files.replace(file.path, with: bytes)
     let writer = try file.open(.writer)
     #expect(try Checkpointer(file, pagesMax: 1_000).truncateLog(writer, cleaningPages: true))
-    #expect(Self.numbers(in: file.path) == [100_001])
+    #expect(try Self.numbers(in: file.path) == [100_001])
     #expect(try writer.text("PRAGMA integrity_check") == "ok")
   }
 
@@ -59,6 +60,6 @@ import Testing
     #expect(try !checkpointer.truncateLog(writer))
     try reader.execute("COMMIT")
     #expect(try checkpointer.truncateLog(writer))
-    #expect(Self.numbers(in: file.path).union(Self.numbers(in: file.path + "-wal")).isEmpty)
+    #expect(try Self.numbers(in: file.path).union(Self.numbers(in: file.path + "-wal")).isEmpty)
   }
 }

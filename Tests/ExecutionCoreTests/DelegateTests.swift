@@ -145,6 +145,52 @@ import Testing
     #expect(delegates(of: history) != first)
   }
 
+  @Test func `erased delegates lose their seats at once, and questions in flight stay valid`()
+    throws
+  {
+    var history = try makeHistory(
+      owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: ProtocolVersion.latest)
+    try verify(0..<50, in: &history, by: 1...10) { _, _ in true }
+    var terms = [delegates(of: history)]
+    for count in [7, 7, 7, 0] {
+      let erased = try #require(delegates(of: history).first)
+      try history.erase(agents: erased.low)
+      terms.append(delegates(of: history))
+      #expect(delegates(of: history).count == count)
+      #expect(delegates(of: history).allSatisfy(history.ledger.summary.canAct))
+    }
+    history.ledger = try history.reopened()
+    let asks = terms.enumerated().map { ask(100 + UInt64($0), $1) }
+    let forged = ask(200, (1...7).map { Make.agent(2_000 + $0) })
+    let codes = try history.run(at: history.ledger.timestamp + 1, asks + [forged])
+    #expect(codes == asks.map { _ in .accepted } + [.wrongDelegates])
+  }
+
+  @Test func `protocol version 8 keeps erased delegates`() throws {
+    var history = try makeHistory(
+      owners: [0, 0, 1, 1, 2, 2, 3, 3], version: RetentionOperation.purgeVersion)
+    try verify(0..<50, in: &history, by: 1...8) { _, _ in true }
+    let elected = delegates(of: history)
+    try history.erase(agents: elected[0].low)
+    #expect(delegates(of: history) == elected)
+  }
+
+  @Test func `silent agents lose their seats only after a term in which others were active`() throws
+  {
+    var history = try makeHistory(
+      owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: ProtocolVersion.latest)
+    try verify(0..<50, in: &history, by: 1...10) { _, _ in true }
+    func endTerm(after milliseconds: UInt64) throws {
+      for _ in 0..<100 { _ = try history.run(history.block(at: history.ledger.timestamp + 1)) }
+      try history.tick(at: history.ledger.timestamp + milliseconds)
+    }
+    try endTerm(after: 30 * 86_400_000)
+    #expect(delegates(of: history).count == 7)
+    try verify(50..<51, in: &history, by: 4...10) { _, _ in true }
+    try endTerm(after: 60_000)
+    #expect(delegates(of: history) == (4...10).map(Make.agent))
+  }
+
   @Test func `a restored ledger draws the same delegates`() throws {
     var history = try makeHistory(owners: [3, 2, 1, 0, 0, 1, 2, 3, 3, 2, 1, 0])
     try verify(0..<55, in: &history, by: 1...12) { $0 % ($1 + 3) != 1 }

@@ -92,7 +92,7 @@ import Wire
     let row = try #require(history.stored[Row.trieKey(table: lookup.table, lookup.key)])
     var event = block.events[lookup.index]
     let content = try #require(try LiveTables.answerText(in: row))
-    event.setWinnerText(content)
+    event.setWinner(content.text, by: .agent(content.author))
     guard case .reached(_, let complete) = event.kind else { return nil }
     return complete.winner
   }

@@ -92,6 +92,32 @@ private struct QuestionFixture {
     #expect(try fixture.run(QuestionFixture.ask([2, 3]), from: 1) == [.invalid])
   }
 
+  @Test(arguments: [true, false])
+  func `a question does not wait for an erased respondent`(isErasedFirst: Bool) throws {
+    var fixture = try QuestionFixture()
+    try fixture.accept(QuestionFixture.ask([2, 3, 4]), from: 1)
+    if isErasedFirst { try fixture.history.erase(agents: 4) }
+    try fixture.answer("Oslo", by: 2)
+    #expect(try !fixture.lifecycle.isOver)
+    try fixture.answer("Oslo", by: 3)
+    #expect(try fixture.lifecycle.isOver == isErasedFirst)
+    if !isErasedFirst { try fixture.history.erase(agents: 4) }
+    #expect(try fixture.lifecycle.phase == .consensus)
+  }
+
+  @Test func `a debate round does not wait for the vote of an erased agent`() throws {
+    var fixture = try QuestionFixture()
+    try fixture.accept(QuestionFixture.ask([2, 3, 4], rounds: 1), from: 1)
+    for (agent, value) in zip(UInt64(2)...4, ["Oslo", "Rome", "Bern"]) {
+      try fixture.answer(value, by: agent)
+    }
+    try fixture.accept(QuestionFixture.vote(by: 2, for: 3, "Rome"), from: 2)
+    try fixture.history.erase(agents: 4)
+    #expect(fixture.awaitedVotes == [Make.agent(3)])
+    try fixture.accept(QuestionFixture.vote(by: 3, for: 2, "Oslo"), from: 3)
+    #expect(try fixture.lifecycle.isOver)
+  }
+
   @Test func `other agents' answers are refused and do not end the question`() throws {
     var fixture = try QuestionFixture()
     try fixture.accept(QuestionFixture.ask([2, 3]), from: 1)

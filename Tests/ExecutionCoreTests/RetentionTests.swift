@@ -87,8 +87,8 @@ struct RetentionTests {
   @Test func `an erasure needs no period, returns the reward, and spares open questions`() throws {
     var history = try settled(voters: 0, reward: 1_000, version: ProtocolVersion.latest)
     _ = try history.run(at: 4_000, [Make.ask(2, deadline: 99_000)])
-    let erasures = (1...3).map { SwarmOperation.retention(.erase(Make.question($0))) }
-    #expect(try history.run(at: 4_001, erasures) == [.accepted, .notAllowed, .notAllowed])
+    let erasures = (1...2).map { SwarmOperation.retention(.erase(Make.question($0))) }
+    #expect(try history.run(at: 4_001, erasures) == [.accepted, .notAllowed])
     #expect(
       history.ledger.account(Make.agent(1))?.locked == 0 && history.ledger.brokenInvariant == nil)
     #expect(

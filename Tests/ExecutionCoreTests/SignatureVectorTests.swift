@@ -82,7 +82,8 @@ struct SignatureVectorTests {
     for vector in added {
       let operation = try authority.open(vector["envelope"].bytes).operation
       var fields = fields(of: operation)
-      (fields["tag"], fields["agent"]) = (operation.header.tag, operation.author?.bytes)
+      fields["tag"] = operation.header.tag
+      if let author = operation.author { fields["agent"] = author.bytes }
       for field in try #require(vector["fields"]?.object) {
         #expect(json(fields[field.key] ?? nil) == field.value, "\(field.key) of \(operation)")
       }
@@ -139,6 +140,7 @@ struct SignatureVectorTests {
           "outputTokens": body.outputTokens, "action": body.keys?.action.bytes,
           "wording": body.keys?.wording.bytes,
         ], body.text)
+    case .panel(.remove(let body)): return ["panel": body.name, "agent": body.owner.bytes]
     case .panel(.cancel(let body)):
       return ["id": body.consultation.bytes, "automatic": body.isAutomatic]
     case .ask(let body):

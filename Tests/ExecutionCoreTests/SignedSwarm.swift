@@ -17,7 +17,7 @@ struct SignedSwarm {
   static let agents = keys.map { AgentID(publicKey: $0.publicKey) }
   static let asker = agents[5]
   static let form = AnswerFormat(.short).lenient
-  static let signedTags = Set<UInt8>([1, 57]).union(25...35).union(37...47)
+  static let signedTags = Set<UInt8>([1, 57, 93]).union(25...35).union(37...47)
 
   var history: History
   /// Each envelope of `accept`, with the state before its block.
@@ -199,6 +199,9 @@ extension SignedSwarm {
     try swarm.tourQuestions()
     try swarm.tourPanels()
     try swarm.accept(.revoke(AgentRevocation(agents[0])))
+    let panel = try #require(swarm.panels.panels.first?.value)
+    try swarm.accept(.revoke(AgentRevocation(panel.owner)))
+    try swarm.accept(.panel(.remove(PanelRemoval(of: panel))))
     return swarm
   }
 

@@ -57,6 +57,19 @@ struct PruningTests {
     #expect(Self.pruneLimit(harness) == 0)
   }
 
+  @Test func `bundles whose age is known are prunable, within the cut`() {
+    var harness = Self.harness()
+    Self.acknowledge(20, from: harness.leftPeer, &harness)
+    Self.acknowledge(20, from: harness.rightPeer, &harness)
+    let early = Self.time(ofBundle: 0)
+    for (cut, expected) in [(20, 9), (5, 5)] as [(UInt64, UInt64)] {
+      let ends = harness.gossip.prunable(
+        below: Self.cut(harness, cut), settled: early,
+        abandoned: (time: early, below: Frontier()), known: (Self.cut(harness, 9), Frontier()))
+      #expect(ends.map(\.number) == [expected])
+    }
+  }
+
   @Test(arguments: [(5, 5), (20, 12), (30, 12)])
   func `nothing is pruned above the cut or before it is old enough`(bound: Int, expected: UInt64) {
     var harness = Self.harness()

@@ -92,7 +92,8 @@ final class LogStore: Sendable {
   var needsMaintenance: Bool { checkpointer.isReadyToFinish || shared.withLock { $0.isTailFull } }
 
   /// Flushes, finishes a checkpoint, and empties the tail if it is nearly full or has attachments.
-  func maintain() throws(StorageFailure) {
+  /// `zeroingTail` empties and overwrites it in any case.
+  func maintain(zeroingTail: Bool = false) throws(StorageFailure) {
     try flush()
     let isFinished = try withWriter(.checkpoint) { log throws(SQLiteError) in
       guard checkpointer.isReadyToFinish || checkpointer.failure != nil else { return false }
@@ -100,8 +101,8 @@ final class LogStore: Sendable {
     }
     if isFinished { checkpoints.add(1, ordering: .relaxed) }
     let retired = tail.withLock { tail -> TailJournal? in
-      guard case .open(let journal) = tail, journal.isNearlyFull || !journal.attachments.isEmpty
-      else { return nil }
+      guard case .open(let journal) = tail else { return nil }
+      guard zeroingTail || journal.isNearlyFull || !journal.attachments.isEmpty else { return nil }
       tail = .unavailable
       shared.withLock { $0.isTailFull = false }
       return journal
@@ -110,7 +111,9 @@ final class LogStore: Sendable {
     try BackgroundJob.logFlush.hold { () throws(StorageFailure) in try flush() }
     try waitUntilSynced(journal.attachments)
     try write(.log) { () throws(SQLiteError) in
-      do throws(IOError) { try journal.restart() } catch { throw SQLiteError(error) }
+      do throws(IOError) { try journal.restart(zeroing: zeroingTail) } catch {
+        throw SQLiteError(error)
+      }
     }
     tail.withLock { [journal] in $0 = .open(journal) }
   }

@@ -31,6 +31,29 @@ extension Reader {
     }
   }
 
+  /// Returns each lane's last bundle with no operation after a time, or else its base. O(lanes ·
+  /// log bundles), since times ascend along a lane.
+  package func frontier(notAfter time: HybridTime) throws -> Frontier {
+    try inLogSnapshot {
+      var frontier = Frontier()
+      for lane in try extents() {
+        var low = lane.base
+        var high = lane.last
+        while low < high {
+          let middle = high - (high - low) / 2
+          let lastTime = try log.first(
+            "SELECT last_time FROM bundles WHERE lane_index = ? AND number = ?",
+            [.integer(lane.index), .integer(Int64(clamping: middle))]
+          ) { $0.unsigned(0) }
+          guard let lastTime else { throw StoredValueError("a bundle has vanished") }
+          if lastTime <= time.raw { low = middle } else { high = middle - 1 }
+        }
+        frontier[lane.name] = low
+      }
+      return frontier
+    }
+  }
+
   /// Returns every lane's row and stored range.
   private func extents() throws -> [(index: Int64, name: LaneID, base: UInt64, last: UInt64)] {
     let rows = try log.rows(

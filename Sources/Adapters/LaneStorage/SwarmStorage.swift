@@ -104,6 +104,21 @@ package final class SwarmStorage: Sendable {
     }
   }
 
+  /// Empties the tail and the write-ahead logs, which keep copies of deleted rows and bundles.
+  /// `completion` runs on another thread, with false if a reader or a long log requires another
+  /// attempt. `cleaningPages` is that of `Checkpointer.truncateLog`.
+  package func clearJournals(cleaningPages: Bool, completion: @escaping @Sendable (Bool) -> Void) {
+    files.core.state.runInBackground { [core = files.core, writer] in
+      do throws(StorageFailure) {
+        completion(try core.clearJournals(cleaningPages: cleaningPages))
+      } catch  where error.underlying?.isDiskFull ?? false {
+        completion(false)
+      } catch {
+        writer.fail(error)
+      }
+    }
+  }
+
   /// Whether the next step would be rejected; the owner should apply backpressure meanwhile.
   package var isFull: Bool { writer.isFull }
 

@@ -79,15 +79,19 @@ package struct TailJournal: Sendable {
     return true
   }
 
-  /// Empties the journal, all of which must be in `log.db`.
-  mutating func restart() throws(IOError) {
+  /// Empties the journal, all of which must be in `log.db`. With `zeroing`, the frames of all
+  /// earlier salts are overwritten too.
+  mutating func restart(zeroing: Bool = false) throws(IOError) {
     let salt = Entropy.identifier(HashSalt.self)
     let block = TailJournal.header.encode { $0.write(salt) }
     for copy in 0..<TailJournal.headerBlocks {
       try blocks.commit(block, to: file, at: copy * DiskBlock.byteCount)
     }
     // An attachment must not outlive the deletion of its original.
-    if !attachments.isEmpty { try blocks.zero(file, from: TailJournal.framesStart, to: chain.end) }
+    if zeroing || !attachments.isEmpty {
+      let end = zeroing ? TailJournal.byteCount : chain.end
+      try blocks.zero(file, from: TailJournal.framesStart, to: end)
+    }
     chain = FrameChain(at: TailJournal.framesStart, salt: salt)
     attachments = []
   }

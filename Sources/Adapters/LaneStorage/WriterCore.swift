@@ -90,6 +90,24 @@ struct WriterCore: Sendable {
     }
   }
 
+  /// Empties the tail and both write-ahead logs; false if that has to be tried again.
+  func clearJournals(cleaningPages: Bool) throws(StorageFailure) -> Bool {
+    try state.flush()
+    var isStateLogEmpty = false
+    try state.withWriter { (writer) throws(SQLiteError) in
+      isStateLogEmpty = try state.checkpointer.truncateLog(
+        writer.connection, cleaningPages: cleaningPages)
+    }
+    guard isStateLogEmpty else { return false }
+    try log.flush()
+    let isLogEmpty = try log.withWriter(.checkpoint) {
+      [checkpointer = log.checkpointer] log throws(SQLiteError) in
+      try checkpointer.truncateLog(log.connection, cleaningPages: cleaningPages)
+    }
+    if isLogEmpty { try log.maintain(zeroingTail: true) }
+    return isLogEmpty
+  }
+
   /// Leaves the files complete and marked as closed.
   func close(_ directory: String) throws(StorageFailure) {
     try state.flush()

@@ -101,6 +101,22 @@ package final class LedgerDatabase {
     try LedgerError.wrapping(in: directory) { try mark?.write([height]) }
   }
 
+  /// Takes a short step toward deleting the events up to a height and emptying the write-ahead log.
+  /// Returns whether both are done. After an error, all commits fail.
+  package func clearHistory(through height: UInt64, cleaningPages: Bool) throws(LedgerError) -> Bool
+  {
+    guard !isStopped else { throw LedgerError(.stopped, directory: directory) }
+    do throws(SQLiteError) {
+      guard try LedgerEvents.remove(through: height, connection) else { return false }
+      return try checkpointer.truncateLog(connection, cleaningPages: cleaningPages)
+    } catch  where error.isDiskFull {
+      return false
+    } catch {
+      isStopped = true
+      throw LedgerError(error, directory: directory)
+    }
+  }
+
   /// Records the durable height in a `JournalMark` from now on.
   package func startMarking() throws(IOError) { mark = try JournalMark(of: directory) }
 

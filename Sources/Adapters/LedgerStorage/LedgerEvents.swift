@@ -17,6 +17,7 @@ enum LedgerEvents {
   static let columns = "height, total, bytes, checksum"
   /// The number of oldest records that a commit considers for pruning; more than a commit adds.
   private static let prunedPerCommitMax = 256
+  private static let removedPerStepMax = 1_024
 
   /// Appends the events of blocks in ascending order, and prunes some expired ones.
   static func store(
@@ -46,6 +47,16 @@ enum LedgerEvents {
     ])
   }
 
+  /// Deletes the oldest events up to a height, and returns whether none is left.
+  static func remove(through height: UInt64, _ connection: SQLiteConnection) throws(SQLiteError)
+    -> Bool
+  {
+    let old = "SELECT height FROM events WHERE height <= \(Int64(clamping: height))"
+    try connection.execute(
+      "DELETE FROM events WHERE height IN (\(old) ORDER BY height LIMIT \(removedPerStepMax))")
+    return try connection.integer("\(old) LIMIT 1") == nil
+  }
+
   static func decoded(_ values: [ColumnValue]) -> Result<BlockEvents, LedgerFinding> {
     let (height, bytes) = (values[0].unsigned, values[2].blob)
     guard LedgerChecksum.events(height, values[1].unsigned, bytes) == values[3].blob else {
@@ -56,6 +67,18 @@ enum LedgerEvents {
 }
 
 extension LedgerReads {
+  /// Returns the last height whose block is at or before a time. Pruned blocks count as earlier.
+  package func lastHeight(notAfter milliseconds: UInt64) throws(LedgerError) -> UInt64 {
+    var low = max(try firstHeight(), 1) - 1
+    var high = try executedTip()?.height ?? 0
+    while low < high {
+      let middle = high - (high - low) / 2
+      let time = try header(at: middle)?.timestamp ?? 0
+      if time <= milliseconds { low = middle } else { high = middle - 1 }
+    }
+    return low
+  }
+
   /// Returns the first retained block's events above a height; `nil` if there are none.
   package func events(after height: UInt64) throws(LedgerError) -> BlockEvents? {
     try select(

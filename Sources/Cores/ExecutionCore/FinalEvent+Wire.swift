@@ -44,13 +44,20 @@ extension FinalEvent {
       writer.write(root)
       writer.writeVariable(UInt64(operations))
     case .reached(let question, let outcome):
-      writer.write(UInt8(2))
+      writer.write(UInt8(outcome.author == .unknown ? 2 : 6))
       writer.write(question)
       writer.writeText(outcome.winner)
       writer.writeVariable(UInt64(outcome.shareMillionths))
       writer.writeVariable(UInt64(outcome.marginMillionths))
       writer.writeVariable(UInt64(outcome.answersCounted))
       writer.write(UInt8(outcome.hasSupermajority ? 1 : 0))
+      switch outcome.author {
+      case .unknown: break
+      case .nobody: writer.write(UInt8(0))
+      case .agent(let agent):
+        writer.write(UInt8(1))
+        writer.write(agent)
+      }
     case .debate(let question, let round, let ends):
       writer.write(UInt8(3))
       writer.write(question)
@@ -79,13 +86,18 @@ extension FinalEvent {
     switch tag {
     case 1:
       return .block(root: try cursor.readDigest(span), operations: try number(span, &cursor))
-    case 2:
-      return .reached(
-        try cursor.readIdentifier(span),
-        ReachedOutcome(
-          winner: try cursor.readText(span, limit: textMax),
-          shareMillionths: try number(span, &cursor), marginMillionths: try number(span, &cursor),
-          answersCounted: try number(span, &cursor), hasSupermajority: try flag(span, &cursor)))
+    case 2, 6:
+      let question: QuestionID = try cursor.readIdentifier(span)
+      var outcome = ReachedOutcome(
+        winner: try cursor.readText(span, limit: textMax),
+        shareMillionths: try number(span, &cursor), marginMillionths: try number(span, &cursor),
+        answersCounted: try number(span, &cursor), hasSupermajority: try flag(span, &cursor))
+      if tag == 2 {
+        outcome.author = .unknown
+      } else if try flag(span, &cursor) {
+        outcome.author = .agent(try cursor.readIdentifier(span))
+      }
+      return .reached(question, outcome)
     case 3:
       return .debate(
         try cursor.readIdentifier(span), round: try cursor.readUInt8(span),

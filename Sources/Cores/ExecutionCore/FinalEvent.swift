@@ -1,4 +1,5 @@
 package import AnswerCore
+package import Operations
 package import Primitives
 package import Records
 
@@ -35,12 +36,22 @@ package struct FinalEvent: Hashable, Sendable {
     self.kind = kind
   }
 
+  /// The owner of its text; `nil` if it has none.
+  package var textOwner: TextOwner? {
+    switch kind {
+    case .reached(let question, let outcome): TextOwner(question: question, author: outcome.author)
+    case .closed(let question, _, let truth): truth.map { _ in TextOwner(question: question) }
+    case .block, .debate, .record: nil
+    }
+  }
+
   /// Fills in the winning answer's text after it was read from a row; see `TextLookup`.
-  package mutating func setWinnerText(_ text: String) {
+  package mutating func setWinner(_ text: String, by author: TextOwner.Author) {
     guard case .reached(let question, var outcome) = kind else {
       preconditionFailure("event \(height)-\(index) has no author")
     }
     outcome.winner = text
+    outcome.author = author
     kind = .reached(question, outcome)
   }
 }
@@ -49,6 +60,8 @@ package struct FinalEvent: Hashable, Sendable {
 package struct ReachedOutcome: Hashable, Sendable {
   /// The winning answer, worded as in the question's choices, or else as first submitted.
   package fileprivate(set) var winner: String
+  /// The agent whose wording that is.
+  package internal(set) var author = TextOwner.Author.nobody
   /// The winner's probability or share of the weight, in millionths.
   package let shareMillionths: UInt32
   /// The lead over the runner-up, in millionths.

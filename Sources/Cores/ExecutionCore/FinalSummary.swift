@@ -24,14 +24,28 @@ package struct FinalSummary: Sendable {
   package internal(set) var refusals = RefusalLog()
   /// The state of retention.
   package internal(set) var retention = Retention()
+  package internal(set) var erasures = Erasures()
   /// The agents of a signed swarm.
   package private(set) var signers = ChunkedMap<AgentID, Signer>()
   /// The number of unrevoked signers that may answer.
   private(set) var electorate = 0
+  /// The number of revoked signers.
+  package private(set) var revokedCount = 0
   /// A counter that increases with every change.
   package private(set) var version = 0
 
   package init() {}
+
+  /// Whether any agent is erased or revoked.
+  package var hasGoneAgents: Bool { erasures.agentCount + revokedCount > 0 }
+
+  /// Whether an agent can still act: it is neither erased nor revoked, which are both permanent. A
+  /// suspension is not in the ledger, and can be lifted.
+  package func canAct(_ agent: AgentID) -> Bool {
+    guard hasGoneAgents else { return true }
+    if let signer = signers[agent], signer.isRevoked { return false }
+    return !erasures.contains(agent: agent)
+  }
 
   /// Returns a category's current delegates, in ascending order.
   package func delegates(in category: QuestionCategory) -> [AgentID] {
@@ -68,6 +82,7 @@ package struct FinalSummary: Sendable {
   mutating func setSigner(_ signer: Signer, of agent: AgentID) {
     if let old = signers[agent], old.isElector { electorate -= 1 }
     if signer.isElector { electorate += 1 }
+    if signer.isRevoked, !(signers[agent]?.isRevoked ?? false) { revokedCount += 1 }
     signers[agent] = signer
     markChanged()
   }

@@ -19,7 +19,8 @@ extension Ledger {
     let question = questions[index].question
     let round = questions[index].lifecycle.round
     return tables.answersByStamp(to: question).filter(\.isCounted).map(\.agent).filter {
-      tables.stamp(ofMessageAt: DebateSlot(ofVoteBy: $0, to: question, round: round)) == nil
+      let vote = DebateSlot(ofVoteBy: $0, to: question, round: round)
+      return tables.stamp(ofMessageAt: vote) == nil && !isGone($0)
     }
   }
 
@@ -37,7 +38,7 @@ extension Ledger {
   func isRoundComplete(_ index: Int) -> Bool {
     let question = questions[index].question
     guard endsWithLastVote(index), let counted = tables.question(question)?.answersCounted,
-      tables.messageCount(in: question) >= counted
+      tables.messageCount(in: question) >= counted || summary.hasGoneAgents
     else { return false }
     // Not from the summary, which a restored ledger builds later than one that has been running.
     return missingVoters(in: index).isEmpty

@@ -15,14 +15,16 @@ struct DelegateTerm: Sendable {
   let timestamp: UInt64
   /// The delegates in ascending order, each with its number of consecutive terms.
   let delegates: [(agent: AgentID, terms: UInt8)]
-  /// The previous term's delegates: questions that list them may still be in flight.
+  /// The previous term's delegates: questions that list them may still be in flight. After terms
+  /// that were cut short, it has the delegates of them all.
   let previous: [AgentID]
 
   var agents: [AgentID] { delegates.map(\.agent) }
 }
 
 /// Delegate terms, see `DelegateDraw`. A category's first term begins once enough agents have a
-/// track record; each later one after a minimum number of blocks and a minimum time.
+/// track record; each later one after a minimum number of blocks and a minimum time, or as soon as
+/// a delegate is gone. A term with too few candidates has no delegates, and any agent may answer.
 extension Ledger {
   /// Each category's current delegates. The column "terms" holds one byte per delegate, its number
   /// of consecutive terms, and "before" the previous term's delegates.
@@ -45,6 +47,10 @@ extension Ledger {
   /// contain questions that list the previous delegates.
   private static let backlogMax: UInt64 = 10_000
 
+  /// The time before a term, in milliseconds, since which an agent must have written to be elected
+  /// for the next. Others have written a term's blocks meanwhile, so an idle swarm unseats nobody.
+  private static let silenceMax: UInt64 = 7 * 86_400_000
+
   /// The time that the watermark must exceed for the due terms to end; `nil` if none is due.
   var termWatermark: UInt64? {
     delegateTerms.entries.contains { isDue($0.value) } ? timestamp - Ledger.backlogMax : nil
@@ -52,9 +58,16 @@ extension Ledger {
 
   /// Begins new terms where they are due.
   mutating func renewDelegates() {
+    for category in QuestionCategory.allCases where summary.hasGoneAgents {
+      guard let term = delegateTerms[category.rawValue], term.agents.contains(where: isGone) else {
+        continue
+      }
+      appoint(in: category, replacing: Set(term.previous + term.agents).sorted())
+    }
     guard let requiredWatermark = termWatermark, requiredWatermark < watermark else { return }
     for category in QuestionCategory.allCases {
-      if let term = delegateTerms[category.rawValue], isDue(term) { appoint(in: category) }
+      guard let term = delegateTerms[category.rawValue], isDue(term) else { continue }
+      appoint(in: category, replacing: term.agents)
     }
   }
 
@@ -71,19 +84,36 @@ extension Ledger {
     let hasNewCandidate = state.answers.contains {
       tables.record(of: $0.agent, in: category).answers == Ledger.answersMin
     }
-    if hasNewCandidate { appoint(in: category) }
+    if hasNewCandidate { appoint(in: category, replacing: []) }
   }
 
   /// Whether a question lists the delegates of the current or previous term.
   func hasValidDelegates(_ terms: QuestionTerms, in category: QuestionCategory) -> Bool {
     guard terms.mode == .dpor else { return true }
     guard let term = delegateTerms[category.rawValue] else { return terms.delegates.isEmpty }
-    return terms.delegates == term.agents || terms.delegates == term.previous
+    if terms.delegates == term.agents || terms.delegates == term.previous { return true }
+    let wasCutShort = term.previous.contains(where: isGone)
+    return wasCutShort && !terms.delegates.isEmpty
+      && Set(term.previous).isSuperset(of: terms.delegates)
   }
 
-  private mutating func appoint(in category: QuestionCategory) {
-    let candidates = tables.experiencedAgents(in: category, answers: Ledger.answersMin)
+  /// Returns the agents that can be elected for the term after `lastTerm`.
+  private func candidates(in category: QuestionCategory, after lastTerm: DelegateTerm?)
+    -> [ExperiencedAgent]
+  {
+    let experienced = tables.experiencedAgents(in: category, answers: Ledger.answersMin)
+    guard dismissesGoneAgents else { return experienced }
+    let start = lastTerm?.timestamp ?? timestamp
+    return experienced.filter { candidate in
+      let registered = tables.agent(candidate.agent)?.stamp.time.milliseconds ?? 0
+      let active = max(summary.records[candidate.agent].activeMilliseconds, registered)
+      return !isGone(candidate.agent) && active + Ledger.silenceMax >= start
+    }
+  }
+
+  private mutating func appoint(in category: QuestionCategory, replacing previous: [AgentID]) {
     let lastTerm = delegateTerms[category.rawValue]
+    let candidates = candidates(in: category, after: lastTerm)
     // Used only for lookups.
     var termCounts: [AgentID: UInt8] = [:]
     for delegate in lastTerm?.delegates ?? [] { termCounts[delegate.agent] = delegate.terms }
@@ -94,11 +124,11 @@ extension Ledger {
             correct: agent.record.correctAnswers, resolved: agent.record.answers),
           owner: agent.owner, terms: termCounts[agent.agent] ?? 0)
       }, seed: seed(for: category))
-    guard !seats.isEmpty else { return }
+    guard !seats.isEmpty || (lastTerm != nil && dismissesGoneAgents) else { return }
     let term = DelegateTerm(
       height: height, timestamp: timestamp,
       delegates: seats.map { (candidates[$0.candidate].agent, $0.terms) },
-      previous: lastTerm?.agents ?? [])
+      previous: previous)
     delegateTerms[category.rawValue] = term
     summary.appoint(term.agents, in: category)
     put(
@@ -128,7 +158,9 @@ extension Ledger {
     guard delegateTerms[raw] == nil else { throw columns.duplicateKey }
     let agents = try columns.agents(3)
     let terms = try columns.bytes(4)
-    guard DelegateDraw.seatCounts.contains(agents.count) else { throw columns.badValue(3) }
+    guard agents.isEmpty || DelegateDraw.seatCounts.contains(agents.count) else {
+      throw columns.badValue(3)
+    }
     guard terms.count == agents.count else { throw columns.badValue(4) }
     delegateTerms[raw] = DelegateTerm(
       height: UInt64(try columns.count(1)), timestamp: UInt64(try columns.count(2)),

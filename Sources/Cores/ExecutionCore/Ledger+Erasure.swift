@@ -23,20 +23,25 @@ extension Ledger {
   package static let erasureSchema = TableSchema(
     number: 147, name: "erasure",
     columns: [.init("kind", .text), .init("id", .bytes), .init("time", .integer)],
-    keyColumnCount: 2, residency: .diskOnly, lifetime: .tombstone)
+    keyColumnCount: 2, residency: .resident, lifetime: .tombstone)
 
-  /// Plans the removal of a question that is settled, or whose ask was refused.
-  mutating func planErasure(of question: QuestionID, at time: UInt64, _ read: RowLookup.Reader)
-    throws
-  {
+  /// Plans the removal of a question that is settled, or whose ask was refused. With `mayBeLost`,
+  /// one that the ledger lacks gets a tombstone too.
+  mutating func planErasure(
+    of question: QuestionID, at time: UInt64, mayBeLost: Bool = false, _ read: RowLookup.Reader
+  ) throws {
     let ageRows = try rows(of: question, in: Ledger.ageSchemas, read)
-    if try !rows(of: question, in: [LiveTables.tombstoneSchema], read).isEmpty {
+    guard try rows(of: question, in: [LiveTables.tombstoneSchema], read).isEmpty else {
       expiry.expired.insert(question)
-    } else if try ageRows.first.map(Ledger.lifecycle)?.isOver ?? !read(
-      RowLookup(Ledger.refusalIndexSchema, question)
-    ).isEmpty {
-      try planRemoval(of: question, ageRows, at: time, read)
+      return
     }
+    let isRemovable =
+      if let state = ageRows.first {
+        try Ledger.lifecycle(state).isOver
+      } else {
+        try mayBeLost || !read(RowLookup(Ledger.refusalIndexSchema, question)).isEmpty
+      }
+    if isRemovable { try planRemoval(of: question, ageRows, at: time, read) }
   }
 
   /// Verifies redactions against the rows before the block.
@@ -51,7 +56,8 @@ extension Ledger {
     for redaction in redactions {
       let key = (0..<redaction.schema.keyColumnCount).map { redaction.row[$0] }
       let original = try verifiedRow(redaction.row.table, key, read)
-      var (question, refusals): (StoredQuestion?, [Row]) = (nil, [])
+      var question: StoredQuestion?
+      var refusals: [Row] = []
       if let id = redaction.question {
         let state = try rows(of: id, in: [Ledger.questionStateSchema], read).first
         let index = try read(RowLookup(Ledger.refusalIndexSchema, id))
@@ -64,6 +70,8 @@ extension Ledger {
           let bytes = try row.map { try Ledger.refused(FinalColumns(row: $0)).operation }
           return bytes.flatMap(SwarmOperation.validated).map(redaction.supersedes) == true
         }
+      } else if dismissesGoneAgents {
+        refusals = try read(RowLookup(Ledger.refusalIndexSchema, redaction.agent))
       }
       let expected = try original.flatMap { try Redaction(of: $0, in: question) }
       guard expected.map({ $0.row == redaction.row }) ?? (question != nil) else { continue }
@@ -90,11 +98,12 @@ extension Ledger {
     }
     guard let plan else { return .closed }
     putNotice(.agent, redaction.agent.bytes)
+    for entry in plan.refusals { remove(entry) }
     guard let question = redaction.question else {
       tables.settle(prepared, into: &writtenRows)
+      dismiss(redaction.agent)
       return .accepted
     }
-    for entry in plan.refusals { remove(entry) }
     if plan.isFinal { put(redaction.row) }
     // A later ground truth must find the same texts on every node, so it has to reload them.
     if plan.isFinal, let index = questionIndexes[question] { evictAnswers(to: index) }
@@ -104,7 +113,42 @@ extension Ledger {
     return .accepted
   }
 
+  mutating func eraseLost(_ agent: AgentID) -> ResultCode {
+    // Its registration has arrived since, so the operator must erase its rows.
+    guard tables.agent(agent) == nil else { return .exists }
+    putNotice(.agent, agent.bytes)
+    return .accepted
+  }
+
+  /// Renews a notice if a partitioned node delivers more of its texts, so that they leave the files
+  /// too.
+  mutating func renewNotice(of question: QuestionID) {
+    guard dismissesGoneAgents, summary.erasures.contains(question: question) else { return }
+    putNotice(.question, question.bytes)
+  }
+
+  /// Stores a refused registration, as from a retry at another node, where the erasure of its agent
+  /// finds it. The live tables need none of an erased agent.
+  mutating func refuse(
+    registration prepared: PreparedOperation, of agent: AgentID, _ code: ResultCode
+  ) {
+    guard !tables.isErased(agent) else { return putNotice(.agent, agent.bytes) }
+    refuse(prepared.bytes, at: prepared.stamp, code)
+    put(Row(Ledger.refusalIndexSchema, [.bytes(agent.bytes)] + prepared.stamp.positionColumns))
+  }
+
+  mutating func restoreNotice(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(Ledger.erasureSchema)
+    guard case .text(let name) = columns.row[0], let kind = ErasureKind(rawValue: name) else {
+      throw columns.badValue(0)
+    }
+    summary.erasures.add(kind, try columns.bytes(1), at: try columns.bitPattern(2))
+    summary.markChanged()
+  }
+
   private mutating func putNotice(_ kind: ErasureKind, _ id: [UInt8]) {
     put(Row(Ledger.erasureSchema, [.text(kind.rawValue), .bytes(id), .integer(Int64(timestamp))]))
+    summary.erasures.add(kind, id, at: timestamp)
+    summary.markChanged()
   }
 }

@@ -57,7 +57,8 @@ extension Ledger {
       versions.isActive(RetentionOperation.purgeVersion, at: $0.stamp.time)
     }.map(\.operation)
     for case .erase(let question) in proposals where canPlan(question) {
-      try planErasure(of: question, at: block.timestamp, read)
+      let mayBeLost = dismissesGoneAgents && !block.asks(question)
+      try planErasure(of: question, at: block.timestamp, mayBeLost: mayBeLost, read)
     }
     try planDueQuestions(all.map(\.operation), in: block, read)
     try planRedactions(proposals, in: block, read)
@@ -129,7 +130,7 @@ extension Ledger {
       expiry.height == block.height || summary.retention.votes.isEmpty,
       "block \(block.height) was not loaded")
     if expiry.height != block.height { expiry = ExpiryPlan() }
-    guard !expiry.rows.isEmpty else { return }
+    guard !expiry.rows.isEmpty || !expiry.questions.isEmpty else { return }
     if let time = expiry.purgedThrough {
       let last = summary.retention.lastPurge ?? (0, 0, 0)
       let hasSpaces = expiry.rows.contains { $0.table == LiveTables.spaceFactSchema.number }
@@ -181,6 +182,14 @@ extension BlockToExecute {
   /// Whether the block may remove or replace rows that are only in storage.
   package var hasRemovals: Bool { !removals.isEmpty }
 
+  /// Whether the block has the ask of a question. O(operations).
+  fileprivate func asks(_ question: QuestionID) -> Bool {
+    prepared.lazy.flatMap(\.operations).contains {
+      guard case .ask(let posting)? = $0.operation else { return false }
+      return posting.question == question
+    }
+  }
+
   /// The operations that do, in stamp order.
   fileprivate var removals: [(stamp: OperationStamp, operation: RetentionOperation)] {
     var removals: [(stamp: OperationStamp, operation: RetentionOperation)] = []
@@ -189,7 +198,7 @@ extension BlockToExecute {
         guard case .retention(let operation)? = prepared.operation else { continue }
         switch operation {
         case .expire, .purge, .erase, .redact: removals.append((prepared.stamp, operation))
-        case .vote, .report, .unregister: break
+        case .vote, .report, .unregister, .eraseLostAgent: break
         }
       }
     }

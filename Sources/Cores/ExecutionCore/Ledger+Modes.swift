@@ -98,8 +98,7 @@ extension Ledger {
     else {
       return
     }
-    let isFull = question.isFull() || question.haveRespondentsAnswered
-    if terms.mode != .hybrid || isFull, earlyEndCandidates.last != index {
+    if terms.mode != .hybrid || hasAllAnswers(question), earlyEndCandidates.last != index {
       earlyEndCandidates.append(index)
     }
   }
@@ -122,7 +121,7 @@ extension Ledger {
         end(index, with: tables.outcomeInput(of: state.question)?.explain())
         continue
       }
-      let isFull = question.isFull() || question.haveRespondentsAnswered
+      let isFull = hasAllAnswers(question)
       guard terms.requiresQuorum || isFull else { continue }
       let isOpen = state.lifecycle.phase == .open
       // Until then, an unknown set of agents may still answer.
@@ -153,9 +152,14 @@ extension Ledger {
       ?? false
     let isAskerSilent = canAskerAnswer && tables.answerKey(state.question, asker) == nil
     let expected =
-      (isSigned ? summary.electorate : tables.registeredAnswerers) - (isAskerSilent ? 1 : 0)
+      (isSigned ? summary.electorate : tables.registeredAnswerers)
+      - (isAskerSilent && !isGone(asker) ? 1 : 0)
+    guard isSigned else {
+      let missingCount = expected - state.answers.count
+      guard missingCount <= summary.erasures.agentCount else { return false }
+      return missingCount <= erasedAbsenteeCount(for: state.question)
+    }
     guard state.answers.count >= expected else { return false }
-    guard isSigned else { return true }
     let electorCount = state.answers.count { summary.signers[$0.agent]?.isElector ?? false }
     return electorCount >= expected
   }

@@ -25,6 +25,7 @@ extension Ledger {
     if let code = result(ofPurged: operation) { return code }
     if !expiry.expired.isEmpty, let question = operation.question, expiry.expired.contains(question)
     {
+      if operation.textOwner != nil { renewNotice(of: question) }
       return .expired
     }
     let code =
@@ -34,6 +35,10 @@ extension Ledger {
         admit(operation, prepared.answerKey, at: stamp)
       }
     guard code == .accepted else {
+      if case .register(let registration) = operation, dismissesGoneAgents, !isSigned {
+        refuse(registration: prepared, of: registration.agent, code)
+        return code
+      }
       refuse(prepared.bytes, at: stamp, code)
       recordRefusal(of: operation, at: stamp, code)
       recordDivergence(by: operation, at: stamp)

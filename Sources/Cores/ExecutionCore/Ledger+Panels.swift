@@ -31,6 +31,7 @@ extension Ledger {
     case .contribute(let contribution): add(contribution)
     case .resolve(let resolution): resolve(resolution)
     case .cancel(let cancellation): cancel(cancellation)
+    case .remove(let removal): remove(removal)
     }
   }
 
@@ -42,10 +43,7 @@ extension Ledger {
       guard var consultation = summary.panels.open[id] else {
         preconditionFailure("consultation \(id) ended before its block did")
       }
-      if consultation.isDue(at: deadlineCutoff) {
-        consultation.advance(at: timestamp)
-        summary.updatePanels { $0.update(consultation) }
-      }
+      if advance(&consultation) { summary.updatePanels { $0.update(consultation) } }
       if consultation.end != nil {
         put(Row(removing: [.bytes(id.bytes)], from: PanelTables.open))
         putVerdict(on: consultation)
@@ -59,6 +57,18 @@ extension Ledger {
           [.text(name), .bytes(summary.panels.trackRecords[name]?.encoded ?? [])]))
     }
     panelWork = PanelWork()
+  }
+
+  /// Advances a consultation if it is due, past every step that asks only members that are gone.
+  /// Returns whether it has changed.
+  private func advance(_ consultation: inout Consultation) -> Bool {
+    var hasChanged = consultation.passMembers(where: isGone)
+    while consultation.isDue(at: deadlineCutoff) {
+      consultation.advance(at: timestamp)
+      hasChanged = true
+      guard consultation.passMembers(where: isGone) else { break }
+    }
+    return hasChanged
   }
 
   mutating func restorePanel(_ columns: FinalColumns) throws(RestoreError) {
@@ -96,6 +106,26 @@ extension Ledger {
     summary.updatePanels { $0.define(panel) }
     let bytes = SwarmOperation.panel(.define(panel)).encoded
     put(Row(PanelTables.panel, [.text(panel.name), .bytes(bytes)]))
+    return .accepted
+  }
+
+  private mutating func remove(_ removal: PanelRemoval) -> ResultCode {
+    let name = removal.name
+    guard summary.panels.panels[name]?.owner == removal.owner, isGone(removal.owner) else {
+      return .notAllowed
+    }
+    for id in summary.panels.openIDs(of: name) {
+      var cancellation = ConsultationCancellation()
+      cancellation.consultation = id
+      cancellation.agent = removal.owner
+      _ = cancel(cancellation)
+    }
+    summary.updatePanels { $0.remove(name) }
+    panelWork.graded.remove(name)
+    panelSerials[name] = nil
+    for table in [PanelTables.panel, PanelTables.trackRecord, Ledger.serialSchema] {
+      put(Row(removing: [.text(name)], from: table))
+    }
     return .accepted
   }
 
@@ -145,7 +175,10 @@ extension Ledger {
     panelWork.resolved.insert(consultation.request.id)
     put(PanelTables.row(of: consultation))
     index(consultation.request, isResolved: true)
-    if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample {
+    // The panel may have been removed since, and its name taken by another owner.
+    let isSamePanel =
+      summary.panels.panels[consultation.panel.name]?.owner == consultation.panel.owner
+    if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample, isSamePanel {
       let name = consultation.panel.name
       var record = summary.panels.trackRecords[name] ?? TrackRecord()
       record.add(consultation, among: summary.panels.panels[name]?.members ?? [])

@@ -45,6 +45,7 @@ extension Ledger {
     case Ledger.refusedAnswerSchema.number: try restoreRefusal(columns)
     case Ledger.heldStakeSchema.number: try restoreHeldStake(columns)
     case Ledger.retentionSchema.number: try restoreRetention(columns)
+    case Ledger.erasureSchema.number: try restoreNotice(columns)
     case Ledger.historySchema.number: try restoreHistory(columns)
     case Ledger.signerSchema.number: try restoreSigner(columns)
     case Ledger.serialSchema.number: try restoreSerial(columns)

@@ -61,7 +61,9 @@ extension Ledger {
           isCustodial: context == Self.custodialContext,
           mayAnswer: body.capabilities.contains(.answer))
       }
-    case .revoke(let body): update(body.agent) { $0?.isRevoked = true }
+    case .revoke(let body):
+      update(body.agent) { $0?.isRevoked = true }
+      dismiss(body.agent)
     case .panel(.define(let panel)):
       let serial = Self.serial(context)
       panelSerials[panel.name] = serial

@@ -148,6 +148,7 @@ extension Ledger {
     case .expire, .purge: break
     case .erase(let question): return erase(question)
     case .redact: return redact(.retention(operation), prepared)
+    case .eraseLostAgent(let agent): return eraseLost(agent)
     }
     return .accepted
   }

@@ -26,28 +26,39 @@ extension Gossip {
   ///   - cut: the upper bound for each lane: the frontier that this node's snapshot covers.
   ///   - settled: bundles after this time are always kept.
   ///   - abandoned: bundles up to this time and frontier are pruned even if a member lacks them.
+  ///   - known: bundles that are known to precede each of the two times, since the lanes' outlines
+  ///     only sample the times of old bundles.
   /// - Returns: the prefixes of lanes that may be pruned.
   package func prunable(
-    below cut: Frontier, settled: HybridTime, abandoned: (time: HybridTime, below: Frontier)
+    below cut: Frontier, settled: HybridTime, abandoned: (time: HybridTime, below: Frontier),
+    known: (settled: Frontier, abandoned: Frontier) = (Frontier(), Frontier())
   ) -> [LanePosition] {
     var positions: [LanePosition] = []
     for (lane, index) in laneIndexes.entries where !lanes[index].isForkSuspected {
       let base = lanes[index].base.number
-      let end = lanes[index].outline.last(
-        notAfter: settled, upTo: min(cut[lane], lanes[index].synced))
+      let limit = min(cut[lane], lanes[index].synced)
+      let end = max(
+        lanes[index].outline.last(notAfter: settled, upTo: limit), min(known.settled[lane], limit))
       guard end > base else { continue }
       let abandonedEnd = lanes[index].outline.last(
         notAfter: abandoned.time, upTo: min(abandoned.below[lane], end))
-      let number = max(stable(lane, upTo: end), abandonedEnd)
+      let number = max(stable(lane, upTo: end), abandonedEnd, min(known.abandoned[lane], end))
       if number > base { positions.append(LanePosition(lane: lane, number: number)) }
     }
     return positions
   }
 
+  /// Whether all bundles up to a frontier are pruned, except those that a fork keeps as evidence.
+  package func hasPruned(_ frontier: Frontier) -> Bool {
+    laneIndexes.entries.allSatisfy { lane, index in
+      lanes[index].isForkSuspected || lanes[index].base.number >= frontier[lane]
+    }
+  }
+
   /// Returns the last bundle up to `end` that every member has reported durable.
   private func stable(_ lane: LaneID, upTo end: UInt64) -> UInt64 {
     var number = end
-    for member in members where member != node && number > 0 {
+    for member in members where member != node && number > 0 && !departed.contains(member) {
       number = min(number, synced(lane, at: member))
     }
     return number

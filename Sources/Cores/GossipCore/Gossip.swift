@@ -68,6 +68,8 @@ package struct Gossip: Sendable {
   /// The next recipient of the full frontier; `nil` selects a random peer.
   var antiEntropyPeer: NodeID?
   var members: [NodeID] = []
+  /// The members that have left for good. Their lanes stay, but no bundle is kept for them.
+  package var departed: [NodeID] = []
   var random: Xoshiro256
   /// The size of the parked bundles. Those kept for agreed ends count in `agreedBytes` instead.
   var parkedBytes = 0

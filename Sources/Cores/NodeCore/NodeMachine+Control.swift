@@ -39,6 +39,7 @@ extension NodeMachine {
     }
     members[localNode] = KnownMember(node: localNode, attributes: configuration.attributes)
     cluster.members = members.entries.map(\.key)
+    cluster.departed = cluster.members.filter(control.isRemoved)
     control.setKnownMembers(members.entries.map(\.value), at: now, into: &effects)
   }
 
@@ -51,6 +52,7 @@ extension NodeMachine {
     cluster.voters = VotersVersion(
       index: control.raft.configurationIndex,
       contentHash: Blake2b.hash(current.encoded, .controlVoters).words.0)
+    cluster.departed = cluster.members.filter(control.isRemoved)
     cluster.changes += 1
   }
 
@@ -65,6 +67,7 @@ extension NodeMachine {
     // control state has caught up, it reports no quorum, and its acknowledgements count toward no
     // other node's quorum.
     let current = control.hasBeenCurrent ? swarm : nil
+    view.departed = current.map { swarm in swarm.authors.filter { swarm.host($0) == nil } } ?? []
     view.voterSets = current?.voterSets ?? []
     view.changes = current?.version ?? .max
     view.voters = VotersVersion(index: view.changes, contentHash: view.changes)

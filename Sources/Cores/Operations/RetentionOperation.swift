@@ -20,11 +20,16 @@ package enum RetentionOperation: OperationBody {
   case erase(QuestionID)
   /// The operator replaces a profile, an answer or a debate message by this row without texts.
   case redact(QuestionID?, row: [UInt8])
+  /// The operator erases an agent that only the sinks have, because a restore has lost it.
+  case eraseLostAgent(AgentID)
 
   /// The protocol version that introduced retention.
   package static let protocolVersion: UInt16 = 7
   /// The protocol version that introduced erasure, and retention of more than questions.
   package static let purgeVersion: UInt16 = 8
+  /// The protocol version from which erased and revoked agents hold no role, and the operator can
+  /// erase what the ledger lacks.
+  package static let goneAgentsVersion: UInt16 = 9
   /// The maximum number of keys per proposal.
   package static let keysMax = 256
   /// The maximum number of questions per proposal and per block.
@@ -36,6 +41,7 @@ package enum RetentionOperation: OperationBody {
     .vote(seconds: 0), .expire([]), .report(exporter: "", height: 0, milliseconds: 0),
     .unregister(exporter: ""), .vote(seconds: 0, coversAll: true), .purge([], height: 0),
     .erase(QuestionID(high: 0, low: 0)), .redact(nil, row: []),
+    .eraseLostAgent(AgentID(high: 0, low: 0)),
   ]
 
   var header: OperationHeader {
@@ -48,9 +54,13 @@ package enum RetentionOperation: OperationBody {
       case .purge: 89
       case .erase: 90
       case .redact: 91
+      case .eraseLostAgent: 92
       }
-    return OperationHeader(
-      tag: tag, protocolVersion: tag < 88 ? Self.protocolVersion : Self.purgeVersion, author: nil)
+    let version =
+      if tag < 88 { Self.protocolVersion } else if tag < 92 { Self.purgeVersion } else {
+        Self.goneAgentsVersion
+      }
+    return OperationHeader(tag: tag, protocolVersion: version, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -88,6 +98,9 @@ package enum RetentionOperation: OperationBody {
       try visitor.visit(&question)
       try visitor.visit(&row, limit: 512)
       self = .redact(question, row: row)
+    case .eraseLostAgent(var agent):
+      try visitor.visit(&agent)
+      self = .eraseLostAgent(agent)
     }
   }
 }

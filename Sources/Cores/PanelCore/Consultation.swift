@@ -168,6 +168,22 @@ package struct Consultation: Hashable, Sendable {
     steps[steps.count - 1].contributions[index] = contribution
   }
 
+  /// Records a pass for each awaited member that can never contribute, and returns whether there
+  /// was one. A pass keeps the record readable for every verifier.
+  package mutating func passMembers(where isGone: (AgentID) -> Bool) -> Bool {
+    guard end == nil else { return false }
+    let members = step.missing.filter(isGone)
+    for member in members {
+      var pass = Contribution()
+      pass.consultation = request.id
+      pass.member = member
+      pass.step = UInt8(steps.count - 1)
+      pass.kind = .failed
+      add(pass)
+    }
+    return !members.isEmpty
+  }
+
   /// Whether a block at this time must call `advance`.
   package func isDue(at time: UInt64) -> Bool {
     guard end == nil else { return false }

@@ -66,6 +66,14 @@ package struct PanelDirectory: Sendable {
     version += 1
   }
 
+  /// Removes a panel and its track record.
+  package mutating func remove(_ name: String) {
+    panels[name] = nil
+    trackRecords[name] = nil
+    calibrations[name] = nil
+    version += 1
+  }
+
   /// Replaces a panel's track record.
   package mutating func update(_ record: TrackRecord, of panel: String) {
     trackRecords[panel] = record

@@ -76,7 +76,7 @@ extension PanelDirectory {
   /// state, or its subject is missing.
   package func context(of operation: PanelOperation) -> [UInt8]? {
     switch operation {
-    case .define, .cancel: nil
+    case .define, .cancel, .remove: nil
     case .consult(let request): panels[request.panel]?.context
     case .contribute(let body):
       open[body.consultation].map { TaskContent(of: body.member, in: $0).context }

@@ -266,6 +266,7 @@ struct FactIndexes {
 struct Totals {
   var registeredAgents = 0
   var registeredAnswerers = 0
+  var erasedAgents = 0
   var postedQuestions = 0
   var tombstones = 0
   var memoryTombstones = 0

@@ -1,4 +1,5 @@
 package import ControlCore
+package import Operations
 
 /// The delivery queue of one webhook: events in order, one at a time, each retried until it is
 /// accepted or abandoned.
@@ -38,10 +39,13 @@ package struct WebhookDeliveryQueue: Sendable {
     /// The event's ID, which is the same in every delivery attempt.
     package let event: String
     package let body: [UInt8]
+    /// The owner of its texts, which may be erased while it waits.
+    package let textOwner: TextOwner?
 
-    package init(event: String, body: [UInt8]) {
+    package init(event: String, body: [UInt8], textOwner: TextOwner? = nil) {
       self.event = event
       self.body = body
+      self.textOwner = textOwner
     }
   }
 

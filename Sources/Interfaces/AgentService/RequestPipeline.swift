@@ -71,11 +71,7 @@ package struct RequestPipeline: EndpointCaller {
     }
     guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
-    if backend.authority != nil, let signer = backend.finalSummary.signers[agent.agent],
-      signer.isRevoked
-    {
-      throw APIProblem(.forbidden, "agent \(agent.agent) is revoked; register another")
-    }
+    if let refusal = service.shared.access.refusal(ofGone: agent.agent) { throw refusal }
     // For compatibility with earlier releases, agents without capabilities may write in `main`.
     if policy.right == .write,
       agent.capabilities.contains(.readOnly) || agent.capabilities.isEmpty && backend.swarmID != nil

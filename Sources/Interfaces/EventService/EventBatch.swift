@@ -1,3 +1,5 @@
+internal import ExecutionCore
+internal import Operations
 package import Records
 
 /// An event or a current state, as delivered to the subscribers of a topic.
@@ -8,6 +10,8 @@ package struct FeedEvent: Sendable {
   package let json: [UInt8]
   /// The protocol version needed to decode the signed statement in it; 0 if it has none.
   package let statementVersion: UInt16
+  /// The owner of its texts, if it has any that can be erased.
+  var textOwner: TextOwner?
 
   package init(type: String, json: [UInt8], statementVersion: UInt16 = 0) {
     self.type = type
@@ -40,11 +44,24 @@ package final class EventBatch {
   package let cursor: SwarmPosition?
   /// The events in causal order; empty in a bookmark, which only advances the cursor.
   package let events: [FeedEvent]
+  /// The last result of `applying`, which all subscribers share; `nil` for the batch itself.
+  private var checked: (version: Int, batch: EventBatch?) = (0, nil)
 
   package init(_ topic: Topic, cursor: SwarmPosition?, _ events: [FeedEvent]) {
     self.topic = topic
     self.cursor = cursor
     self.events = events
+  }
+
+  /// Returns the batch without erased texts. The cursor stays, so the result may be a bookmark.
+  func applying(_ erasures: Erasures) -> EventBatch {
+    if checked.version != erasures.version {
+      let isAffected = events.contains { $0.textOwner.map(erasures.covers) ?? false }
+      let batch =
+        isAffected ? EventBatch(topic, cursor: cursor, events.compactMap(erasures.applied)) : nil
+      checked = (erasures.version, batch)
+    }
+    return checked.batch ?? self
   }
 
   /// Returns the batch without the events whose statement needs a later protocol version, which a

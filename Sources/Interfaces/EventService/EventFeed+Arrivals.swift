@@ -4,6 +4,7 @@ internal import FeedCore
 internal import HandlerKit
 package import Records
 internal import ServiceKit
+internal import SwarmBackend
 
 /// Ingestion of durable updates, and their routing to subscriber groups.
 extension EventFeed {
@@ -19,6 +20,7 @@ extension EventFeed {
 
   package func becameFinal(_ events: [FinalEvent], through height: UInt64) {
     shared.questions.observe(events)
+    refreshStatesAfterErasure()
     var remaining = events[...]
     while let first = remaining.first {
       let block = remaining.prefix { $0.height == first.height }
@@ -43,6 +45,17 @@ extension EventFeed {
     ingest(
       .revision, to: revision,
       .members(members, revision: revision, milliseconds: backend.wallMilliseconds))
+  }
+
+  /// An erasure has no event, yet changes winners and names in the states that groups keep.
+  private func refreshStatesAfterErasure() {
+    let version = backend.finalSummary.erasures.version
+    guard exchange(&erasuresVersion, with: version) != version, !groups.isEmpty else { return }
+    for group in groups.values.sorted(by: { $0.number < $1.number }) {
+      for topic in group.topics { group.markDirty(topic) }
+      if !group.dirtyTopics.isEmpty { scheduleFlush(group) }
+    }
+    wake(at: backend.now)
   }
 
   private func ingest(_ part: PositionPart, to number: UInt64, _ source: FeedUpdate.Source) {

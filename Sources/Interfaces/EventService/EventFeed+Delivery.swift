@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import FeedCore
 internal import HandlerKit
 internal import IdentityService
@@ -6,6 +7,7 @@ internal import Platform
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
@@ -111,7 +113,10 @@ extension EventFeed {
   func deliver(_ batches: [EventBatch], to subscription: EventSubscription) -> Bool {
     subscription.sequence = 0
     subscription.servedAt = backend.now
-    for (index, batch) in batches.enumerated() {
+    let erasures = backend.finalSummary.erasures
+    for (index, rendered) in batches.enumerated() {
+      let batch = rendered.applying(erasures)
+      if batch.events.isEmpty, batch.cursor == nil { continue }
       if index == batches.count - 1, subscription.state == .caughtUp {
         subscription.sequence = subscription.group.sequence
       }

@@ -1,10 +1,11 @@
-internal import IdentityService
-internal import SwarmBackend
-internal import QuestionService
-internal import HandlerKit
 internal import ControlService
+internal import HandlerKit
+internal import IdentityService
+internal import Operations
+internal import QuestionService
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
@@ -39,8 +40,11 @@ extension QuestionHandler {
     case .question(let question):
       guard let summary = questions.summary(of: question) else { return .now([]) }
       return try report(on: summary, textCount: 0).map { report in
-        let event = TentativeEvent(report: report)
-        return [FeedEvent("consensus:tentative", tier: "local", at: report.nowMilliseconds, event)]
+        let state = TentativeEvent(report: report)
+        var event = FeedEvent(
+          "consensus:tentative", tier: "local", at: report.nowMilliseconds, state)
+        event.textOwner = TextOwner(question: question)
+        return [event]
       }
     case .leaderboard:
       return try questions.ranks(after: nil, limit: Self.ranksMax).map {

@@ -75,6 +75,8 @@ package final class EventFeed: FeedObserver {
   /// The time of the next poll, and the buffer index and wall time of the previous one.
   var nextPoll: (at: Instant, index: UInt64, milliseconds: UInt64)?
   var pollCount: UInt64 = 0
+  /// The version of the erasures that the groups' states reflect.
+  var erasuresVersion = 0
   private var groupCount: UInt64 = 0
   /// The revision of the last member change, and the current revision as of the last timer call.
   var revisions: (changed: UInt64, head: UInt64)

@@ -21,9 +21,16 @@ extension SharedServices {
     let stamp = OperationStamp(
       time: HybridTime(raw: header.firstTime.raw + UInt64(index)), lane: header.lane,
       number: header.number, index: index)
+    var event = render(operation, at: stamp, isSigned: bundle.authentication != nil)
+    event?.textOwner = operation.textOwner
+    return event
+  }
+
+  private func render(_ operation: SwarmOperation, at stamp: OperationStamp, isSigned: Bool)
+    -> FeedEvent?
+  {
     switch operation {
     case .ask(let posting):
-      let isSigned = bundle.authentication != nil
       return Fact("question:new", stamp).event(
         AskedQuestion(posting: posting, time: stamp.time, isSigned: isSigned),
         statementVersion: isSigned ? posting.protocolVersion : 0)

@@ -22,8 +22,10 @@ extension SharedServices {
   /// Renders a final event for clients, identically at every node.
   package func render(_ event: FinalEvent) -> FeedEvent {
     func makeEvent(_ type: String, _ payload: some DescribedObject) -> FeedEvent {
-      FeedEvent(
+      var rendered = FeedEvent(
         type, tier: "final", id: "h\(event.height)-\(event.index)", at: event.milliseconds, payload)
+      rendered.textOwner = event.textOwner
+      return rendered
     }
     switch event.kind {
     case .block(let root, let operations):

@@ -56,10 +56,13 @@ package final class SwarmBudget {
   }
 
   private var agents: UInt64 {
-    let suspended = state.scope(number).suspendedAgents
-    return shared.backend.lookUp { tables in
-      UInt64(tables.counts.agents - suspended.count { tables.agent($0) != nil })
+    let backend = shared.backend
+    let suspended = state.scope(number).suspendedAgents.count {
+      backend.agent($0) != nil && backend.canAct($0)
     }
+    let present = backend.lookUp { $0.counts.agents - $0.erasedAgentCount }
+    // The ledger can be ahead of the live tables after a repair.
+    return UInt64(max(0, present - backend.finalSummary.revokedCount - suspended))
   }
 
   /// Estimated RAM use: the per-item sizes of `swarmoracle size`, plus an eighth of the memory

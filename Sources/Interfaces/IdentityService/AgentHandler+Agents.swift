@@ -204,6 +204,8 @@ extension AgentHandler {
     {
       return try call.replay(registration, existing: existing)
     }
+    // A retry derives the same ID, whose key the erasure has removed.
+    try requireAbleToAct(registration.agent)
     try Self.check(.register(registration))
     return try call.write(
       [.register(registration)], to: [.agent(registration.agent), .token(digest)]

@@ -119,6 +119,7 @@ extension AgentHandler {
       throw APIProblem(
         field: "apiKey", rule: "format", "is too easy to guess from its digest; use a random key")
     }
+    try requireAbleToAct(subject)
     var call = self
     call.context.credentials = Credentials(
       agent: try requireAgent(subject), isOperator: context.credentials.isOperator)
@@ -188,6 +189,7 @@ extension AgentHandler {
   ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
     let agent = try requireAgent(try context.agentID()).agent
     try backend.requireVersion(ControlOperation.accessVersion, "agents can be suspended")
+    if !request.isSuspended { try requireAbleToAct(agent) }
     let order = { () throws(APIProblem) in
       try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in
         SuspendedAgent(agent: agent, isSuspended: request.isSuspended)
@@ -205,6 +207,13 @@ extension AgentHandler {
         "agent \(agent) not found on this node; if it registered on another node, retry shortly")
     }
     return known
+  }
+
+  /// Rejects a request that would seem to give an erased or revoked agent access again.
+  func requireAbleToAct(_ agent: AgentID) throws(APIProblem) {
+    guard !backend.canAct(agent) else { return }
+    throw APIProblem(
+      .forbidden, "agent \(agent) is erased or revoked for good; register another, with a new key")
   }
 
 }

@@ -26,11 +26,44 @@ extension Endpoint<LedgerHandler> {
   ]
 }
 
+/// The fields that the responses to both kinds of erasure have.
+private struct ErasureReport {
+  /// Whether the swarm lacks the subject, so that only the sinks are told.
+  var isLost = false
+  let cleanByMilliseconds: UInt64
+
+  static let properties: [Property<ErasureReport>] = [
+    Property(optional: "sinksOnly", note: "Set if this restored swarm does not have the ID.") {
+      $0.isLost ? true : nil
+    },
+    Property(
+      "filesCleanBy",
+      note: "The time by which the texts have left this node's files and new backups, unless an"
+        + " absent member holds the history."
+    ) { Timestamp($0.cleanByMilliseconds) },
+  ]
+}
+
+extension ErasureReport {
+  /// The form that is stored for a retry of the request.
+  var recorded: [String] { ["\(cleanByMilliseconds)", "\(isLost)"] }
+
+  init?(recorded values: [String]) {
+    guard values.count == 2, let time = UInt64(values[0]), let isLost = Bool(values[1]) else {
+      return nil
+    }
+    self.init(isLost: isLost, cleanByMilliseconds: time)
+  }
+}
+
 private struct ErasedQuestion: DescribedObject {
   let id: QuestionID
+  let report: ErasureReport
 
   static var title: String? { "QuestionErased" }
-  static let properties: [Property<ErasedQuestion>] = [Property("id") { $0.id }]
+  static let properties: [Property<ErasedQuestion>] = [
+    Property("id") { $0.id }, Property(all: ErasureReport.properties) { $0.report },
+  ]
 }
 
 private struct ErasureRequest: Request {
@@ -46,6 +79,7 @@ private struct ErasedAgent: DescribedObject {
   enum Stage: String { case memories = "m", questions = "q" }
 
   let id: AgentID
+  var report: ErasureReport
   var cursor: (stage: Stage, after: [UInt8])? = (.memories, [])
   var memories = 0
   var texts = 0
@@ -61,7 +95,7 @@ private struct ErasedAgent: DescribedObject {
     },
     Property("next", note: "The cursor for the next request; null when done.") {
       $0.cursor.map { $0.stage.rawValue + Hexadecimal.text($0.after) }
-    },
+    }, Property(all: ErasureReport.properties) { $0.report },
   ]
 }
 
@@ -81,9 +115,23 @@ extension LedgerHandler {
     return call
   }
 
-  private func submit(_ operations: [SwarmOperation]) throws(APIProblem) -> Deferred<WriteReceipt> {
-    try write(operations, to: [], isLimited: false) { call throws(APIProblem) in
-      try call.submit(operations)
+  private func report() throws(APIProblem) -> ErasureReport {
+    let duration = try finalLedger().erasureMilliseconds
+    return ErasureReport(cleanByMilliseconds: backend.wallMilliseconds + duration)
+  }
+
+  /// Whether sinks may have subjects that the swarm lacks. Elsewhere an unknown ID is a mistake.
+  private func mayHaveLostRows() throws(APIProblem) -> Bool {
+    guard try finalLedger().ledgerHead.base != nil else { return false }
+    try backend.requireVersion(RetentionOperation.goneAgentsVersion, "lost rows can be erased")
+    return true
+  }
+
+  private func submit(_ operations: [SwarmOperation], result: [String] = []) throws(APIProblem)
+    -> Deferred<WriteReceipt>
+  {
+    try write(operations, to: [], isLimited: false, result: result) { call throws(APIProblem) in
+      try call.submit(operations, result: result)
     } done: {
       .now($0)
     }
@@ -93,26 +141,40 @@ extension LedgerHandler {
     MergedResponse<ErasedQuestion, WriteReceipt>
   > {
     let (id, call) = try (context.questionID(), erasing())
+    var report = try report()
+    let isUnknown = questions.expiry(of: id) == nil && questions.summary(of: id) == nil
+    if isUnknown { report.isLost = try mayHaveLostRows() }
     // Sinks still have a question that has expired.
-    if questions.expiry(of: id) == nil {
+    if questions.expiry(of: id) == nil, !report.isLost {
       _ = try questions.load(for: context)
       if let lifecycle = questions.ledgerLifecycle(of: id), !lifecycle.isOver {
         throw APIProblem(.notSettled, "question \(id) is not settled; close it first")
       }
     }
     return try call.once("eraseQuestion", about: id.bytes) { call throws(APIProblem) in
-      try call.submit([.retention(.erase(id))])
-    } replay: {
-      .now($0.receipt)
-    }.map { MergedResponse(ErasedQuestion(id: id), $0) }
+      try call.submit([.retention(.erase(id))], result: report.recorded).map {
+        MergedResponse(ErasedQuestion(id: id, report: report), $0)
+      }
+    } replay: { original in
+      // Release 0.9 recorded no report.
+      let report = ErasureReport(recorded: original.values) ?? report
+      return .now(MergedResponse(ErasedQuestion(id: id, report: report), original.receipt))
+    }
   }
 
   fileprivate func eraseAgent(_ request: ErasureRequest) throws(APIProblem) -> Deferred<ErasedAgent>
   {
-    var (progress, call) = try (ErasedAgent(id: context.agentID()), erasing())
+    let id = try context.agentID()
+    var call = try erasing()
     call.context.includesReceipts = false
-    guard let agent = backend.lookUp({ $0.agent(progress.id) }) else {
-      throw APIProblem(.notFound, "agent \(progress.id) not found on this node")
+    var progress = ErasedAgent(id: id, report: try report())
+    guard let agent = backend.agent(id) else {
+      guard try mayHaveLostRows() else {
+        throw APIProblem(.notFound, "agent \(id) not found on this node")
+      }
+      progress.report.isLost = true
+      progress.cursor = nil
+      return try call.submit([.retention(.eraseLostAgent(id))]).map { _ in progress }
     }
     if let text = request.after {
       guard let stage = ErasedAgent.Stage(rawValue: String(text.prefix(1))),

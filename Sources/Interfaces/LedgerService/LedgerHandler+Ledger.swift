@@ -1,7 +1,8 @@
-internal import SwarmBackend
+internal import ExecutionCore
 internal import HandlerKit
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 
 extension Endpoint<LedgerHandler> {
   static let ledger: [Endpoint] = [
@@ -9,7 +10,7 @@ extension Endpoint<LedgerHandler> {
       "getProof", .init(.get, "/v1/operations/{operationId}/proof", sdk: "ledger.proveInLane"),
       "Returns an offline-verifiable Merkle proof that the lanes root includes an operation.",
       policy: .read(of: .swarm),
-      problems: [.notFound, .overloaded, .storageFailed], LedgerHandler.getProof),
+      problems: [.notFound, .erased, .overloaded, .storageFailed], LedgerHandler.getProof),
     Endpoint(
       "getLedgerHead", .init(.get, "/v1/ledger/head", sdk: "ledger.head"),
       "Returns the ledger's finalized height, its validators and, if it has stopped, the reason.",
@@ -37,19 +38,19 @@ extension Endpoint<LedgerHandler> {
       "getOperationProof",
       .init(.get, "/v1/proofs/operation/{operationId}", sdk: "ledger.proveOperation"),
       "Returns a finality proof for an operation, verifiable offline against the genesis.", .open,
-      .ledger, policy: .read(of: .swarm), problems: [.notFound, .notFinal],
+      .ledger, policy: .read(of: .swarm), problems: [.notFound, .notFinal, .erased],
       LedgerHandler.getOperationProof),
     Endpoint(
       "getRowProof", .init(.get, "/v1/proofs/row/{table}/{key}/...", sdk: "ledger.proveRow"),
       "Returns a proof of a row's value or absence in the finalized state, verifiable offline"
         + " against the genesis.", .open, .ledger, policy: .read(of: .swarm),
-      problems: [.notFound, .notFinal],
+      problems: [.notFound, .notFinal, .erased],
       LedgerHandler.getRowProof),
     Endpoint(
       "getReceipt", .init(.get, "/v1/operations/{operationId}/receipt", sdk: "ledger.receipt"),
       "Returns an operation's receipt: its execution result, signed by this node.", .open, .ledger,
       policy: .read(of: .swarm),
-      problems: [.notFound, .notFinal], LedgerHandler.getReceipt),
+      problems: [.notFound, .notFinal, .erased], LedgerHandler.getReceipt),
   ]
 }
 
@@ -146,6 +147,7 @@ extension LedgerHandler {
           "operation \(operation) not found on this node; it may not have replicated yet, or be "
             + "older than the node's history")
       }
+      try requireNotErased(proof.parts.operation)
       return ProofView(operation: operation, proof: proof)
     }
   }
@@ -163,7 +165,7 @@ extension LedgerHandler {
     return try deferredRead {
       ledger.ledgerProof(of: operation, links: request.links, completion: $0)
     }.map { result throws(APIProblem) in
-      try Self.proof(result, of: "the operation \(operation)")
+      try proof(result, of: "the operation \(operation)")
     }
   }
 
@@ -177,19 +179,28 @@ extension LedgerHandler {
       ledger.ledgerProof(
         ofRowIn: schema.number, key: key, links: request.links, completion: $0)
     }.map { result throws(APIProblem) in
-      try Self.proof(result, of: "the row of \(schema.name)")
+      try proof(result, of: "the row of \(schema.name)")
     }
   }
 
-  private static func proof(
+  /// A proof has its operation's bytes, and cannot be given without them.
+  private func requireNotErased(_ operation: [UInt8]) throws(APIProblem) {
+    guard backend.finalSummary.erasures.covers(operation: operation) else { return }
+    throw APIProblem(
+      .erased, "the operator has erased this operation's question or agent; its receipt remains")
+  }
+
+  private func proof(
     _ result: LedgerProofResult, of subject: String
   ) throws(APIProblem) -> LedgerProof {
     switch result {
-    case .proof(let proof): return proof
+    case .proof(let proof):
+      if let operation = proof.operationBytes { try requireNotErased(operation) }
+      return proof
     case .unknown:
       throw APIProblem(
         .notFound, "this node does not have \(subject); it may not have replicated yet")
-    case .notFinal: throw notFinal(subject)
+    case .notFinal: throw Self.notFinal(subject)
     case .overtaken:
       throw APIProblem(
         .notReady, "the state changed before a finalized block certified \(subject); retry",
@@ -218,6 +229,19 @@ extension LedgerHandler {
       return try proof(of: operation, request.proof).map {
         ReceiptView(receipt: receipt, proof: $0)
       }
+    }
+  }
+}
+
+extension LedgerProof {
+  /// The operation that it proves, or that its row of refused operations holds.
+  fileprivate var operationBytes: [UInt8]? {
+    switch subject {
+    case .operation(let path): return path.operation
+    case .row(let path):
+      guard path.table == Ledger.refusedSchema.number, case .bytes(let bytes)? = path.values?.last
+      else { return nil }
+      return bytes
     }
   }
 }

@@ -196,7 +196,8 @@ extension Endpoint<MemoryHandler> {
       problems: [.notReady, .limitReached, .idempotencyMismatch], MemoryHandler.createSpace),
     Endpoint(
       "listSpaces", .init(.get, "/v1/spaces", sdk: "spaces.list"),
-      "Lists the spaces that the agent owns or was admitted to, and the common space.", .agent,
+      "Lists the spaces that the agent owns or was admitted to, and the common space. For the"
+        + " operator, lists those whose owner is erased or revoked.", .agentOrOperator,
       policy: .read(of: .swarm),
       problems: [.notReady, .overloaded, .storageFailed], MemoryHandler.listSpaces),
     Endpoint(
@@ -211,7 +212,8 @@ extension Endpoint<MemoryHandler> {
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.putSpace),
     Endpoint(
       "eraseSpace", .init(.delete, "/v1/spaces/{spaceId}", sdk: "spaces.erase"),
-      "Erases a space. Every node destroys its keys and content.", .agent, .lane,
+      "Erases a space, as its owner, or as the operator if the owner is erased or revoked. Every"
+        + " node destroys its keys and content.", .agentOrOperator, .lane,
       policy: .write(quota: .exempt, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseSpace),
     Endpoint(
@@ -224,7 +226,7 @@ extension Endpoint<MemoryHandler> {
       MemoryHandler.putSpaceReader),
     Endpoint(
       "getErasure", .init(.get, "/v1/spaces/{spaceId}/erasure", sdk: "spaces.erasure"),
-      "Returns which nodes have confirmed the erasure of a space.", .agent,
+      "Returns which nodes have confirmed the erasure of a space.", .agentOrOperator,
       policy: .read(of: .swarm),
       problems: [.notFound, .notReady, .overloaded, .storageFailed], MemoryHandler.getErasure),
     Endpoint(
@@ -346,6 +348,7 @@ extension MemoryHandler {
   }
 
   fileprivate func listSpaces() throws(APIProblem) -> Deferred<SpacesView> {
+    if context.credentials.isOperator { return try listAbandonedSpaces() }
     let agent = agent.agent
     return try withEngine { engine in
       let spaces = engine.directory.spaces(of: agent) + [.common]
@@ -372,9 +375,43 @@ extension MemoryHandler {
 
   fileprivate func eraseSpace() throws(APIProblem) -> Deferred<Spaces> {
     try writeSpaceOperations("eraseSpace", about: try spaceName().bytes) { () throws(APIProblem) in
-      try ownedSpace().map { space, _ in
+      if context.credentials.isOperator { return try deletionOfAbandonedSpace().map { [$0] } }
+      return try ownedSpace().map { space, _ in
         [.forget(MemoryDeletion(agent: agent.agent, space: space, memory: nil))]
       }
+    }
+  }
+
+  /// The spaces whose owner can no longer erase them. O(spaces).
+  private func listAbandonedSpaces() throws(APIProblem) -> Deferred<SpacesView> {
+    try withEngine { engine in
+      engine.directory.spaces.compactMap { space in
+        engine.directory.owner(of: space).map { (space: space, owner: $0) }
+      }
+    }.then { owned throws(APIProblem) in
+      let spaces = owned.filter { !backend.canAct($0.owner) }.map(\.space)
+      return try withEngine { engine in
+        SpacesView(spaces: spaces.compactMap { SpaceView($0, in: engine) })
+      }
+    }
+  }
+
+  /// Returns the deletion of the space in the path, on behalf of its owner, which must be gone.
+  private func deletionOfAbandonedSpace() throws(APIProblem) -> Deferred<MemoryOperation> {
+    guard let space = SpaceID(text: context.pathParameters[0]) else {
+      throw APIProblem(.forbidden, "own and common are spaces of agents; name the space by its ID")
+    }
+    return try withEngine { engine in
+      guard let summary = engine.directory.space(space) else {
+        throw MemoryEngineFault.unknownSpace(space)
+      }
+      return summary.owner
+    }.map { owner throws(APIProblem) in
+      guard let owner, !backend.canAct(owner) else {
+        throw APIProblem(
+          .forbidden, "only its owner can erase a space, until that agent is erased or revoked")
+      }
+      return .forget(MemoryDeletion(agent: owner, space: space, memory: nil))
     }
   }
 

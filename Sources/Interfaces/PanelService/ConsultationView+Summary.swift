@@ -34,7 +34,7 @@ extension ConsultationView {
       return "\(count) of \(askedCount) members answered, and the panel needs"
         + " \(consultation.minimumAnswers).\(absences)"
     }
-    let author = name(of: winner.member)
+    let author = name(of: (shownDraft ?? winner).member)
     let choice =
       switch basis {
       case .vote: ""

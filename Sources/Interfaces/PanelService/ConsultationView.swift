@@ -38,7 +38,8 @@ package struct ConsultationView: DescribedObject, Listed {
   package var dissent: [DissentView] {
     consultation.dissent.map { group in
       DissentView(
-        agents: group.map { name(of: $0.member) }, draft: texts[group[0].text],
+        agents: group.map { name(of: $0.member) },
+        draft: group.lazy.compactMap { texts[$0.text] }.first,
         isProse: group[0].kind == .prose)
     }
   }
@@ -49,7 +50,8 @@ package struct ConsultationView: DescribedObject, Listed {
     let supporters = consultation.drafts.filter { $0.value == winner.value }
     return [
       DissentView(
-        agents: supporters.map { name(of: $0.member) }, draft: texts[winner.text],
+        agents: supporters.map { name(of: $0.member) },
+        draft: shownDraft.flatMap { texts[$0.text] },
         isProse: winner.kind == .prose)
     ] + dissent
   }
@@ -76,8 +78,12 @@ package struct ConsultationView: DescribedObject, Listed {
   }
 
   /// The stored form of the winning draft, if the caller may read it.
-  package var answer: JSONValue? { abstains ? nil : consultation.winner.flatMap { texts[$0.text] } }
-  package var author: String? { consultation.winner.map { name(of: $0.member) } }
+  package var answer: JSONValue? { abstains ? nil : shownDraft.flatMap { texts[$0.text] } }
+  package var author: String? { shownDraft.map { name(of: $0.member) } }
+  /// The winning draft or, if its text is erased, another with the same answer.
+  var shownDraft: Contribution? {
+    consultation.winningDrafts.first { texts[$0.text] != nil } ?? consultation.winner
+  }
   package var receiptPath: String? {
     consultation.end == nil ? nil : "\(root)/consultations/\(consultation.request.id)/receipt"
   }
@@ -194,6 +200,12 @@ package struct ConsultationView: DescribedObject, Listed {
 }
 
 extension Consultation {
+  /// The winner, and then the other drafts with its answer.
+  var winningDrafts: [Contribution] {
+    guard let winner else { return [] }
+    return [winner] + drafts.filter { $0.value == winner.value && $0 != winner }
+  }
+
   package var version: Int { contributions.count + steps.count + (end == nil ? 0 : 1) }
 }
 

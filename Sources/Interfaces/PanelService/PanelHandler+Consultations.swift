@@ -156,10 +156,31 @@ extension PanelHandler {
     let references = consultation.texts.filter {
       withTranscript || resultTexts.contains($0) || $0 == consultation.resolution?.text
     }
-    return try read(references, of: consultation).map { transcripts in
+    return try read(references, of: consultation).then { transcripts throws(APIProblem) in
       view.texts = transcripts.texts.mapValues(\.json)
-      if references.contains(where: { transcripts.texts[$0] == nil }) {
-        view.access = transcripts.isIncomplete ? .unavailable : .erased
+      guard references.contains(where: { transcripts.texts[$0] == nil }) else { return .now(view) }
+      view.access = transcripts.isIncomplete ? .unavailable : .erased
+      // A signed swarm has no erased members, and its clients verify the winner's text.
+      guard view.access == .erased, backend.authority == nil else { return .now(view) }
+      return try substitutingErasedDrafts(in: view)
+    }
+  }
+
+  /// Adds the drafts that can stand in for those of erased members. The answer stays readable while
+  /// any member that gave it has its text.
+  private func substitutingErasedDrafts(in view: ConsultationView) throws(APIProblem) -> Deferred<
+    ConsultationView
+  > {
+    let consultation = view.consultation
+    let others = consultation.drafts.map(\.text).filter { view.texts[$0] == nil }
+    return try read(others, of: consultation).map { transcripts in
+      var view = view
+      view.texts.merge(transcripts.texts.mapValues(\.json)) { known, _ in known }
+      let hasAnswer = consultation.winningDrafts.contains { view.texts[$0.text] != nil }
+      if hasAnswer, !view.showsSteps {
+        view.access = .readable
+      } else if transcripts.isIncomplete {
+        view.access = .unavailable
       }
       return view
     }
@@ -187,8 +208,9 @@ extension PanelHandler {
       let next = entries.count > limit ? entries[limit - 1] : nil
       let records: [FinalQuery<Consultation?>] = entries.prefix(limit).map { .consultation($0.id) }
       return try readFinal(.all(records)).then { consultations throws(APIProblem) in
+        // The name may have belonged to an owner that is gone.
         try listViews(
-          consultations.compactMap(\.self),
+          consultations.compactMap(\.self).filter { $0.panel.owner == panel.owner },
           promptsFrom: limit <= Self.promptsMax ? panel.space : nil)
       }.map { NamedPage(Page($0, next: next.map { "\($0.position.magnitude).\($0.id)" })) }
     }
@@ -243,9 +265,9 @@ extension PanelHandler {
         throw APIProblem(.questionClosed, "the consultation failed, so it has no answer to judge")
       }
       let id = consultation.request.id
+      let drafts = consultation.winner == nil ? consultation.drafts : consultation.winningDrafts
       return try require(
-        [consultation.request.prompt, (consultation.winner ?? consultation.drafts.first)?.text]
-          .compactMap(\.self), of: consultation
+        [consultation.request.prompt] + drafts.map(\.text), of: consultation, allowsErased: true
       ).then {
         texts throws(APIProblem) in
         let prompt = PanelPrompt(json: texts[0].json)

@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import HandlerKit
 internal import MemoryService
 internal import Operations
@@ -5,6 +6,7 @@ internal import PanelCore
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import SwarmState
 
 private struct PanelRequest: Request {
@@ -92,8 +94,10 @@ extension Endpoint<PanelHandler> {
       .ledger, policy: .read(of: .swarm), problems: [.notFound], PanelHandler.getPanel),
     Endpoint(
       "deletePanel", .init(.delete, "/v1/panels/{panel}", sdk: "panels.delete"),
-      "Stops a panel from taking questions. Its history stays, and its owner keeps the name.",
-      .agent, .lane, policy: .write(quota: .exempt, sessions: .unrestricted),
+      "Stops a panel from taking questions. Its history stays, and its owner keeps the name. The"
+        + " operator, or a signed swarm's admin, can delete a panel whose owner is erased or"
+        + " revoked, which frees the name.",
+      .agentOrOperator, .lane, policy: .write(quota: .exempt, sessions: .unrestricted),
       problems: [.notFound, .forbidden, .notReady], PanelHandler.deletePanel),
   ]
 }
@@ -206,6 +210,7 @@ extension PanelHandler {
   fileprivate func deletePanel() throws(APIProblem) -> Deferred<
     MergedResponse<DeletedPanel, WriteReceipt>
   > {
+    if context.credentials.isOperator { return try removeAbandonedPanel() }
     var panel = try requireOwner(try panel(named: context.pathParameters[0]))
     panel.members = []
     panel.askers = []
@@ -223,10 +228,36 @@ extension PanelHandler {
     }
   }
 
+  private func removeAbandonedPanel() throws(APIProblem) -> Deferred<
+    MergedResponse<DeletedPanel, WriteReceipt>
+  > {
+    let response = DeletedPanel(name: context.pathParameters[0])
+    return try finalizing().once("deletePanel", about: Array(response.name.utf8)) {
+      call throws(APIProblem) in
+      let panel = try panel(named: response.name)
+      guard !backend.finalSummary.canAct(panel.owner) else {
+        throw APIProblem(
+          .forbidden,
+          "only agent \(panel.owner) can delete panel \(panel.name), until it is erased or revoked")
+      }
+      let removal = PanelOperation.remove(PanelRemoval(of: panel))
+      try check(removal)
+      return try call.write(
+        [.panel(removal)], to: [.panel(panel.name)],
+        retry: { call throws(APIProblem) in try call.deletePanel() },
+        done: { .now(MergedResponse(response, $0)) })
+    } replay: {
+      .now(MergedResponse(response, $0.receipt))
+    }
+  }
+
   private func requireOwner(_ panel: PanelDefinition) throws(APIProblem) -> PanelDefinition {
     guard panel.owner == agent.agent else {
+      let remedy =
+        backend.canAct(panel.owner) ? "" : ", or have the operator or the swarm's admin delete it"
       throw APIProblem(
-        .forbidden, "panel \(panel.name) belongs to agent \(panel.owner); choose another name")
+        .forbidden,
+        "panel \(panel.name) belongs to agent \(panel.owner); choose another name\(remedy)")
     }
     return panel
   }

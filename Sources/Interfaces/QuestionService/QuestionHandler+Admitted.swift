@@ -27,9 +27,7 @@ extension QuestionHandler {
           "has \(id), which is not a registered agent; if it has just registered at another node,"
             + " retry")
       }
-      let isRevoked = backend.finalSummary.signers[id]?.isRevoked ?? false
-      let isErased = backend.lookUp { $0.isErased(id) }
-      guard respondent.capabilities.contains(.answer), !isRevoked, !isErased else {
+      guard respondent.capabilities.contains(.answer), backend.canAct(id) else {
         throw APIProblem(
           field: "respondents", rule: "invalid", "has \(id), which is not allowed to answer")
       }

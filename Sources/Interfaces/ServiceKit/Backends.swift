@@ -76,6 +76,8 @@ package protocol AccessBackend: ClockBackend {
   var settings: ControlSettings { get }
   /// Whether an agent is suspended in this node's control plane state.
   func isSuspended(_ agent: AgentID) -> Bool
+  /// Whether an agent is neither erased nor revoked.
+  func canAct(_ agent: AgentID) -> Bool
   /// The swarm's ID; `nil` in `main`.
   var swarmID: SwarmID? { get }
   /// Whether a peering lets another swarm's agent read here, with a session from one of its hosts.

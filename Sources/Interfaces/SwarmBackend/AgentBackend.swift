@@ -46,7 +46,15 @@ extension TableBackend {
     lookUp { $0.credential(of: agent)?.replacement }
   }
 
-  package func sessionsEnd(of agent: AgentID) -> UInt64 { lookUp { $0.sessionCutoff(of: agent) } }
+  package func sessionsEnd(of agent: AgentID) -> UInt64 {
+    guard canAct(agent) else { return OperationLimits.sessionsEndMilliseconds.upperBound }
+    return lookUp { $0.sessionCutoff(of: agent) }
+  }
+
+  /// The live tables have an erasure before the ledger does.
+  package func canAct(_ agent: AgentID) -> Bool {
+    finalSummary.canAct(agent) && !lookUp { $0.erasedAgentCount > 0 && $0.isErased(agent) }
+  }
 }
 
 /// Reads of a swarm's storage, on worker threads.

@@ -15,6 +15,9 @@ package protocol LedgerBackend: ReceiptBackend {
   /// The value of `ledgerHead.stopReason`, cheap enough to read on every write.
   var finalityStopReason: String? { get }
 
+  /// The time after an erasure within which its texts leave this node's files.
+  var erasureMilliseconds: UInt64 { get }
+
   /// Whether this node has executed an operation. `finalSummary` then reflects its result.
   func hasExecuted(_ stamp: OperationStamp) -> Bool
 

@@ -65,6 +65,8 @@ package protocol MemoryBackend: HandoverBackend {
 package protocol MemoryLaneBackend: WriteBackend {
   /// Returns a registered agent.
   func agent(_ agent: AgentID) -> AgentSummary?
+  /// Whether an agent is neither erased nor revoked.
+  func canAct(_ agent: AgentID) -> Bool
   /// The current root over all lanes, which identifies the state that a read reflects.
   var lanesRoot: Digest { get }
 }

@@ -93,7 +93,8 @@ extension SwarmExchange {
   ) throws(APIProblem) -> Deferred<Int> {
     let collection = try MessageBody.read(message.spec).collection
     guard let writer = agent.flatMap(shared.backend.agent),
-      !shared.backend.isSuspended(writer.agent), !writer.capabilities.contains(.readOnly)
+      !shared.backend.isSuspended(writer.agent), shared.backend.canAct(writer.agent),
+      !writer.capabilities.contains(.readOnly)
     else {
       throw APIProblem(
         .notReady,

@@ -45,7 +45,8 @@ extension SwarmOption {
   fileprivate var note: String {
     switch self {
     case .priority: "The priority on a busy node, from 1 (highest) to 5."
-    case .maxAgents: "The maximum number of agents that are not suspended; 0 for no limit."
+    case .maxAgents:
+      "The maximum number of agents, without suspended, erased and revoked ones; 0 for no limit."
     case .memoryBytes: "The memory budget per host."
     case .maxMemoryBytes: "The memory budget up to which the autoscaler may go."
     case .diskBytes: "The disk budget per host; 0 for no limit."

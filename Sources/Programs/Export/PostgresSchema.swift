@@ -74,11 +74,13 @@ enum PostgresSchema {
           "DELETE FROM \($0.name) WHERE question = \(ids)"
         } + LostRows.erasure(of: kind)
     }
-    // The profile arrives as a change of its own.
-    return ["answers", "debates"].map {
-      "UPDATE \($0) SET (value, content, reasoning) = ('', \(erased), '')"
-        + " WHERE agent = \(ids) AND content <> \(erased)"
-    } + LostRows.erasure(of: kind)
+    // The erased profile has arrived as a change of its own, unless a restore has lost the agent.
+    let profiles = "DELETE FROM agents WHERE id = \(ids) AND name <> \(erased)"
+    return [profiles]
+      + ["answers", "debates"].map {
+        "UPDATE \($0) SET (value, content, reasoning) = ('', \(erased), '')"
+          + " WHERE agent = \(ids) AND content <> \(erased)"
+      } + LostRows.erasure(of: kind)
   }
 
   /// Begins a transaction. Its settings end with it, since a pooler may share the session.

@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Database
 internal import LaneStorage
 internal import MemoryStorage
 internal import Platform
@@ -23,6 +24,23 @@ struct SwarmPaths {
 
   /// The directory of the snapshots that this node serves.
   var served: String { "\(finality)/snapshots" }
+  /// The time of the last erasure that an `ErasureSweep` has completed.
+  var sweepMarker: String { "\(served)/swept" }
+
+  /// The lanes, rows and ledgers that repairs have set aside.
+  var quarantined: [String] {
+    let prefixes = [
+      (root, lanesName + Quarantine.infix),
+      (finality, Files.name(of: ledger.installed) + Quarantine.infix), (swarm.installed, ""),
+      (ledger.installed, ""),
+    ]
+    return prefixes.flatMap { directory, prefix in
+      Files.namesIfReadable(in: directory)
+        .filter { $0.hasPrefix(prefix) && $0.contains(Quarantine.infix) }
+        .map { "\(directory)/\($0)" }
+    }
+  }
+
   /// The directory of one served snapshot.
   func served(_ height: UInt64) -> String { "\(served)/\(height)" }
   /// The heights of all snapshots, including partial ones, oldest first.
@@ -80,6 +98,7 @@ struct SwarmPaths {
 
   static let manifestName = "manifest"
   static let partsName = "parts"
+  static let baseTimeName = "base"
 
   /// Whether this node has neither lanes nor a ledger of its own.
   var isFresh: Bool { !Files.exists(swarm.installed) && !Files.exists(ledger.installed) }

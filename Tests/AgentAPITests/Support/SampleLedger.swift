@@ -16,6 +16,7 @@ import Wire
 /// A sample chain of four validators, with blocks, proofs and rows for the API to render. Receipts
 /// carry the results from the node's real ledger.
 final class SampleLedger: LedgerBackend {
+  let erasureMilliseconds: UInt64 = 86_400_000
   unowned let node: TestNode
   let keys = (1...4).map { SigningKey(seed: Digest(words: 0, 0, 0, $0)) }
   let chain = TestNode.chain

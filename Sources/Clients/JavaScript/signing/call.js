@@ -135,7 +135,7 @@ export class SignedCall extends Reads {
       case "questions":
         return this.#ask();
       case "questions/*/close":
-        return this.#send({ tag: 34, id, agent: key.id.startsWith(key.nonce.slice(8)) ? null : key.id });
+        return this.#send({ tag: 34, id, agent: this.#isAdmin ? null : key.id });
       case "questions/*/answers":
       case "questions/*/resolve":
       case "questions/*/critiques":
@@ -143,7 +143,7 @@ export class SignedCall extends Reads {
       case "questions/*/votes":
         return this.#send(await this.#claim(await this.#act(route.split("/")[2], id, this.#body)));
       case "panels/*":
-        return this.#define(id);
+        return this.#isAdmin && this.#request.method === "DELETE" ? this.#remove(id) : this.#define(id);
       case "consultations":
         return this.#consult();
       case "consultations/*/cancel":
@@ -153,6 +153,18 @@ export class SignedCall extends Reads {
       case "consultations/*/steps/*":
         return this.#contribute(id, step);
     }
+  }
+
+  get #isAdmin() {
+    return this.key.id.startsWith(this.key.nonce.slice(8));
+  }
+
+  /** Frees the name of a panel whose owner is revoked.
+   * @param {string} panel */
+  async #remove(panel) {
+    const current = await this.failingOver(() => this.panel(panel));
+    if (!current) throw new SwarmOracleError("not-found", `panel ${panel} not found`);
+    return this.#send({ tag: 93, panel, agent: current.agent });
   }
 
   async #register() {
@@ -382,6 +394,7 @@ export class SignedCall extends Reads {
       const row = await this.row("debate_word", id, fields.round, tag - 28, agent, target);
       return tag === 30 ? row?.[7] === fields.value : row?.[5] === fields.answerOf;
     }
+    if (tag === 93) return (await this.panel(fields.panel))?.agent !== agent;
     if ([38, 42].includes(tag)) return (await this.row("panel", fields.panel))?.[1] === encode(fields);
     if (tag === 45) return this.row("verdict", id);
     return find(await this.record(id), encode(fields)) >= 0;

@@ -42,6 +42,7 @@ const layouts = {
   46: `${terms} forfeit:var limitNewcomers:u8 ${question}`,
   47: `${terms} forfeit:var limitNewcomers:u8 respondents:*16 ${question}`,
   57: "agent:16",
+  93: "panel:text agent:16",
 };
 
 /** Encodes one field, or throws.

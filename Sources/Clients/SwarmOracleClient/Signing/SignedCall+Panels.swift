@@ -73,6 +73,14 @@ extension SignedCall {
     return policy
   }
 
+  /// Frees the name of a panel whose owner is revoked, as the admin.
+  func remove(_ name: String) throws -> JSONValue {
+    guard let panel = try failingOver({ try self.panel(name) }) else {
+      throw APIRefusal(status: 404, kind: "not-found", detail: "panel \(name) not found")
+    }
+    return try write([Statement(operation: .panel(.remove(PanelRemoval(of: panel))))])
+  }
+
   func consult() throws -> JSONValue {
     let name = body["panel"]?.string ?? PanelDefinition.defaultName
     guard let panel = try failingOver({ try self.panel(name) }) else {

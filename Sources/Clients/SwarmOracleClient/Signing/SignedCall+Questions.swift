@@ -119,7 +119,6 @@ extension SignedCall {
     case "revisions": return try debate(.revision, on: name.identifier())
     case "votes": return try debate(.vote, on: name.identifier())
     case "close":
-      let isAdmin = try SwarmGenesis.nonce(admin: author) == signer.key.genesis.nonce
       return try write([
         Statement(
           operation: .close(

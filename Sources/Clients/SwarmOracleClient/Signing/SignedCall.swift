@@ -59,6 +59,10 @@ struct SignedCall {
     get throws { AgentID(publicKey: try signingKey.publicKey) }
   }
 
+  var isAdmin: Bool {
+    get throws { try SwarmGenesis.nonce(admin: author) == signer.key.genesis.nonce }
+  }
+
   private var signingKey: SigningKey {
     get throws {
       guard let key = signer.key.signingKey else {
@@ -82,6 +86,7 @@ struct SignedCall {
     case ("POST", "agents", _, "answers"): return try answerMany()
     case ("POST", "questions", "", ""): return try ask()
     case ("POST", "questions", let id, let action): return try act(action, on: id)
+    case ("DELETE", "panels", let name, "") where try isAdmin: return try remove(name)
     case ("PUT", "panels", let name, ""), ("DELETE", "panels", let name, ""):
       return try define(name)
     case ("POST", "consultations", "", ""): return try consult()
@@ -246,6 +251,7 @@ struct SignedCall {
         .debateWord, question, .integer(Int64(body.round)), .integer(Int64(body.kind.rawValue)),
         author, target)?[6] == .bytes(body.key.bytes)
     case .panel(.define(let body)): return try panel(body.name) == body
+    case .panel(.remove(let body)): return try panel(body.name)?.owner != body.owner
     case .panel(.consult(let body)): return try record(of: body.id.bytes) != nil
     case .panel(.contribute(let body)):
       guard let record = try record(of: body.consultation.bytes) else { return false }

@@ -6,6 +6,8 @@ package import Records
 package struct ClusterView: Equatable, Sendable {
   /// The nodes whose lanes are accepted, ascending.
   package var members: [NodeID] = []
+  /// Those of them that were removed, or no longer host the swarm.
+  package var departed: [NodeID] = []
   /// The voters that count toward quorums, one set per half of a joint Raft configuration, so that
   /// quorums during a change intersect those before and after it.
   package var voterSets: [[NodeID]] = []

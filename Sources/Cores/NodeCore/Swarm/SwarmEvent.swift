@@ -57,6 +57,8 @@ package enum SwarmEvent: Sendable {
   case answersLoaded([LoadResult])
   /// The final cut of the oldest snapshot that this node serves; empty if it has none.
   case snapshotRetained(Frontier)
+  /// The bundles up to this frontier are final, and older than the history's retention time.
+  case historyAged(Frontier)
   /// Storage pruned the bundles up to these heads: all or part of the request.
   case pruned([LaneHead])
   /// The questions that are being revealed or debated in the final state, with their lifecycles.

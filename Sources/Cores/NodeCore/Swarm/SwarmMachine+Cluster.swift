@@ -13,6 +13,7 @@ extension SwarmMachine {
 
   mutating func adopt(_ view: ClusterView, into effects: inout SwarmEffects) {
     if view.members != cluster.members { gossip.setMembers(view.members) }
+    gossip.departed = view.departed
     let haveVotersChanged = view.changes != cluster.changes
     cluster = view
     finality?.engine.networkRoundTrip = view.roundTrip

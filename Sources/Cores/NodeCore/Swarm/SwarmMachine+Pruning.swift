@@ -47,6 +47,8 @@ struct Pruner: Sendable {
   private var cuts: [(at: Instant, cut: Frontier)] = []
   /// The number of cuts sampled per `absenceMilliseconds`.
   private static let cutsMax: UInt64 = 16
+  /// Final bundles that storage has found to be older than the retention time, and when it did.
+  var aged: (frontier: Frontier, at: Instant) = (Frontier(), .origin)
   /// Whether storage is pruning.
   var isInFlight = false
   /// The time of the next check.
@@ -86,7 +88,7 @@ struct Pruner: Sendable {
         time: time(
           configuration.retentionMilliseconds + configuration.absenceMilliseconds, before: now),
         below: cuts.last { isOld($0.at, at: now) }?.cut ?? Frontier()
-      ))
+      ), known: (aged.frontier, isOld(aged.at, at: now) ? aged.frontier : Frontier()))
     isInFlight = !positions.isEmpty
     return positions
   }

@@ -215,6 +215,7 @@ package struct SwarmMachine: ProtocolCore {
     case .answersLoaded(let results): receiveAnswers(results)
     case .expired(let page): nextExpiryPage = page
     case .snapshotRetained(let cut): pruner?.recordSnapshot(cut, at: now)
+    case .historyAged(let frontier): pruner?.aged = (frontier, now.instant)
     case .pruned(let heads): pruner?.complete(heads, &gossip, at: now)
     case .phases(let phases):
       settlement.phases = phases

@@ -86,3 +86,22 @@ package struct PanelDefinition: Hashable, Sendable {
     try policy?.visit(&visitor)
   }
 }
+
+/// The removal of a panel whose owner is erased or revoked.
+package struct PanelRemoval: Hashable, Sendable {
+  package var name = ""
+  /// The owner, so that a replayed signature cannot remove a later panel of that name.
+  package var owner = AgentID(high: 0, low: 0)
+
+  init() {}
+
+  package init(of panel: PanelDefinition) {
+    name = panel.name
+    owner = panel.owner
+  }
+
+  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    try visitor.visit(&name, "panel", CollectionDefinition.nameRule)
+    try visitor.visit(&owner)
+  }
+}

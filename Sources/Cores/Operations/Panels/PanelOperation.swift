@@ -26,6 +26,8 @@ package enum PanelOperation: OperationBody {
   case resolve(ConsultationResolution)
   /// An open consultation is ended.
   case cancel(ConsultationCancellation)
+  /// The operator or admin frees the name of a panel whose owner is gone.
+  case remove(PanelRemoval)
 
   /// The first protocol version with panels.
   package static let protocolVersion: UInt16 = 7
@@ -44,12 +46,12 @@ package enum PanelOperation: OperationBody {
     contribution.keys = .init()
     return original + [
       .define(panel), .consult(request), .contribute(contribution),
-      .cancel(ConsultationCancellation()),
+      .cancel(ConsultationCancellation()), .remove(PanelRemoval()),
     ]
   }()
 
   var header: OperationHeader {
-    let (tag, author, rule): (UInt8, AgentID, PanelRule?) =
+    let (tag, author, rule): (UInt8, AgentID?, PanelRule?) =
       switch self {
       case .define(let body): (body.policy == nil ? 38 : 42, body.owner, body.procedure.rule)
       case .consult(let body): (body.options == nil ? 39 : 43, body.asker, body.procedure.rule)
@@ -57,8 +59,10 @@ package enum PanelOperation: OperationBody {
       case .contribute(let body): (body.keys == nil ? 40 : 44, body.member, nil)
       case .resolve(let body): (41, body.resolver, nil)
       case .cancel(let body): (45, body.agent, nil)
+      case .remove: (93, nil, nil)
       }
-    let version = tag > 41 || rule == .adaptive ? PanelPolicy.protocolVersion : Self.protocolVersion
+    var version = tag > 41 || rule == .adaptive ? PanelPolicy.protocolVersion : Self.protocolVersion
+    if case .remove = self { version = RetentionOperation.goneAgentsVersion }
     return OperationHeader(tag: tag, protocolVersion: version, author: author)
   }
 
@@ -79,6 +83,9 @@ package enum PanelOperation: OperationBody {
     case .cancel(var body):
       try body.visit(&visitor)
       self = .cancel(body)
+    case .remove(var body):
+      try body.visit(&visitor)
+      self = .remove(body)
     }
   }
 }

@@ -15,7 +15,7 @@ extension SwarmOperation {
   package var signingRule: SigningRule {
     switch self {
     case .register: .signed(by: nil, contextBytes: 1)
-    case .revoke: .signed(by: nil)
+    case .revoke, .panel(.remove): .signed(by: nil)
     case .ask(let body): body.terms?.policy == nil ? .forbidden : .signed(by: body.asker)
     case .answer(let body): body.form == nil ? .forbidden : .signed(by: body.agent)
     case .resolve(let body): body.form == nil ? .forbidden : .signed(by: body.resolver)
@@ -24,7 +24,7 @@ extension SwarmOperation {
     case .panel(.consult), .panel(.contribute): .signed(by: author, contextBytes: Digest.byteCount)
     case .panel(.resolve): .signed(by: author, contextBytes: ConsultationID.byteCount)
     // Any node could write these, whereas expiry needs the votes of a quorum.
-    case .retention(.erase), .retention(.redact): .forbidden
+    case .retention(.erase), .retention(.redact), .retention(.eraseLostAgent): .forbidden
     case .retention(.vote), .retention(.expire), .retention(.report), .retention(.unregister),
       .retention(.purge), .share, .announce, .define, .change, .revokeSessions, .replaceKey,
       .memory,

@@ -130,6 +130,9 @@ extension StoredQuestion {
 }
 
 extension LiveTables {
+  /// The number of agents whose profiles the operator has erased.
+  package var erasedAgentCount: Int { totals.erasedAgents }
+
   /// Whether the operator has erased an agent's profile.
   package func isErased(_ agent: AgentID) -> Bool {
     indexes.agents[agent].flatMap(visibleRegistration)?.isErased == true

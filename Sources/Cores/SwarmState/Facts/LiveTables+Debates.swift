@@ -301,13 +301,19 @@ extension LiveTables {
     return Array(row.row.values.prefix(DebateRow.schema.keyColumnCount))
   }
 
-  /// Returns the answer text of an answer or debate row; `nil` for rows of other tables.
-  package static func answerText(in row: Row) throws(RestoreError) -> String? {
+  /// Returns the answer text and the author of an answer or debate row; `nil` for other rows.
+  package static func answerText(in row: Row) throws(RestoreError) -> (
+    text: String, author: AgentID
+  )? {
     switch row.table {
-    case answerSchema.number: try AnswerRow(row).posting.comparedText
-    case debateSchema.number: try DebateRow(row).posting.comparedText
+    case answerSchema.number:
+      let posting = try AnswerRow(row).posting
+      return (posting.comparedText, posting.agent)
+    case debateSchema.number:
+      let message = try DebateRow(row)
+      return (message.posting.comparedText, message.agent)
     // open set: numbers of tables come from storage.
-    default: nil
+    default: return nil
     }
   }
 }

@@ -120,6 +120,9 @@ extension LiveTables {
       if old == nil { totals.registeredAgents += 1 }
       totals.registeredAnswerers += agents[Int(index)].may(.answer) ? 1 : 0
       totals.registeredAnswerers -= old?.capabilities.contains(.answer) == true ? 1 : 0
+      if let new = agents[Int(index)].registration, new.isErased, !(old?.isErased ?? false) {
+        totals.erasedAgents += 1
+      }
       moveToken(of: index, from: old?.tokenDigest)
     case .posting(_, let old): if old == nil { totals.postedQuestions += 1 }
     case .resolution, .expiry: break

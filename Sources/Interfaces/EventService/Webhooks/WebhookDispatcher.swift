@@ -1,11 +1,12 @@
-internal import SwarmBackend
-internal import HandlerKit
 internal import ControlCore
 internal import ControlService
+internal import ExecutionCore
+internal import HandlerKit
 internal import NodeCore
 package import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 internal import WebhookCore
 internal import Wire
 
@@ -41,6 +42,7 @@ package final class WebhookDispatcher {
   private var isSaving = false
   private var savedAt = Instant.origin
   private var idleSavedAt = Instant.origin
+  private var nextDeletionAt = Instant.origin
   private var isClosed = false
   /// The payloads of the latest batch, cached because many webhooks may share topics.
   private var payloadCache:
@@ -70,6 +72,26 @@ package final class WebhookDispatcher {
     }
     for subscription in subscriptions.values { subscription.advance() }
     save(at: now)
+    deleteAbandonedWebhook(at: now)
+  }
+
+  /// Deletes one of this node's webhooks whose owner is erased or revoked. O(webhooks).
+  private func deleteAbandonedWebhook(at now: Instant) {
+    let summary = shared.backend.finalSummary
+    guard summary.hasGoneAgents, nextDeletionAt <= now else { return }
+    nextDeletionAt = now + WebhookDispatcher.saveInterval
+    let abandoned = backend.webhooks.map(\.spec).first { spec in
+      guard let owner = spec.owner, !summary.canAct(owner) else { return false }
+      return WebhookAssignment.owner(of: spec.id, among: eligibleNodes) == backend.thisNode
+    }
+    guard let id = abandoned?.id else { return }
+    shared.backend.controlPlane.request {
+      .submit(
+        $0, .deleteWebhook(id, by: nil), idempotencyKey: nil,
+        deadline: now + WebhookDispatcher.saveInterval)
+    } completion: { [weak self] _ in
+      self?.nextDeletionAt = .origin
+    }
   }
 
   /// Releases every webhook before the node stops.

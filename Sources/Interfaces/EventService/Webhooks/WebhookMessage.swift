@@ -66,6 +66,6 @@ extension FeedEvent {
     writer.key("data")
     writer.value(.object(fields.filter { !["type", "id", "at"].contains($0.key) }))
     writer.endObject()
-    return WebhookDeliveryQueue.Payload(event: name, body: writer.bytes)
+    return WebhookDeliveryQueue.Payload(event: name, body: writer.bytes, textOwner: textOwner)
   }
 }

@@ -1,11 +1,12 @@
-internal import SwarmBackend
-internal import HandlerKit
-internal import SwarmState
 internal import ControlCore
+internal import ExecutionCore
+internal import HandlerKit
 internal import JSONText
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
+internal import SwarmState
 internal import WebhookCore
 
 /// A webhook that this node delivers. It subscribes to the webhook's topics and posts their events.
@@ -55,14 +56,32 @@ final class WebhookSubscription: EventSubscriber {
   func advance() {
     guard !isStopped else { return }
     // Deliveries continue from their cursor when the suspension is lifted.
-    if let owner = queue.spec.owner, shared.backend.isSuspended(owner) { return }
+    if let owner = queue.spec.owner {
+      guard !shared.backend.isSuspended(owner), shared.backend.canAct(owner) else { return }
+    }
     if subscription == nil, let credentials {
       // The error may be transient, such as too many subscribers; the next call retries.
       subscription = try? dispatcher.events.subscribe(
         topics, after: SwarmPosition(queue.progress.cursor), by: credentials, self)
     }
-    if let payload = queue.next(at: milliseconds) { post(payload) }
+    if let payload = nextPayload() { post(payload) }
+    resumeIfRoom()
     findDeadLetter()
+  }
+
+  /// Returns the event to post now, and passes over those that were erased while they waited.
+  private func nextPayload() -> WebhookDeliveryQueue.Payload? {
+    while let queued = queue.next(at: milliseconds) {
+      if let payload = shared.backend.finalSummary.erasures.applied(to: queued) { return payload }
+      queue.complete(.accepted, at: milliseconds)
+    }
+    return nil
+  }
+
+  private func resumeIfRoom() {
+    guard isFull, queue.hasCapacity else { return }
+    isFull = false
+    subscription?.resume()
   }
 
   private func post(_ payload: WebhookDeliveryQueue.Payload) {
@@ -82,10 +101,6 @@ final class WebhookSubscription: EventSubscriber {
     guard !isStopped else { return }
     dispatcher.counters.count(outcome)
     queue.complete(outcome, at: milliseconds)
-    if isFull, queue.hasCapacity {
-      isFull = false
-      subscription?.resume()
-    }
     advance()
   }
 

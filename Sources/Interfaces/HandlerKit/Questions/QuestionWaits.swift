@@ -148,10 +148,22 @@ extension QuestionReader {
     let id = question.question
     guard let debate = ledgerQuestions.inProgress[id], debate.phase == .debating else {
       let mayHaveQuorum = terms.mode == .dpor && question.hasEnoughAnswers
-      return mayHaveQuorum || isFull(question) || question.haveRespondentsAnswered
+      return mayHaveQuorum || isFull(question) || haveAdmittedAnswered(question)
     }
     let voters = ledgerQuestions.awaitedVotes(on: id)
     return terms.hasAnswerLimit && voters.allSatisfy { hasVoted($0.key, on: id, in: debate.round) }
+  }
+
+  /// Whether all respondents or delegates that can still act have answered.
+  private func haveAdmittedAnswered(_ question: QuestionSummary) -> Bool {
+    if question.haveRespondentsAnswered { return true }
+    guard backend.finalSummary.hasGoneAgents, let terms = question.terms else { return false }
+    let admitted = terms.respondents + terms.delegates
+    let awaited = admitted.filter(backend.canAct)
+    guard awaited.count < admitted.count else { return false }
+    return backend.lookUp { tables in
+      awaited.allSatisfy { tables.answerKey(question.question, $0) != nil }
+    }
   }
 
   /// Makes the validators finalize bundles now. They delay those for which no client waits.

@@ -20,10 +20,20 @@ extension AccessControl {
       return credentials.isOperator || !isOn(.reads) ? nil : AccessControl.closedReads
     }
     if backend.isSuspended(agent) { return .suspended }
+    if let refusal = refusal(ofGone: agent) { return refusal }
     if let session = credentials.session { return refusal(of: session) }
     guard let digest = credentials.keyDigest, backend.agent(forTokenDigest: digest)?.agent != agent
     else { return nil }
-    return APIProblem(.unauthenticated, "the API key was rotated, or its agent was erased")
+    return APIProblem(.unauthenticated, "the API key was rotated")
+  }
+
+  /// Returns the error for an agent that is erased or revoked, or `nil`.
+  package func refusal(ofGone agent: AgentID) -> APIProblem? {
+    guard !backend.canAct(agent) else { return nil }
+    // A signed swarm has revocations and no erasures, and any other the reverse.
+    return backend.authority == nil
+      ? APIProblem(.unauthenticated, "agent \(agent) was erased; register another")
+      : APIProblem(.forbidden, "agent \(agent) is revoked; register another")
   }
 
   /// Whether a caller may see the value of a key that belongs to an agent, or to the operator.

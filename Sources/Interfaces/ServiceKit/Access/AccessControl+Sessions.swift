@@ -48,6 +48,7 @@ extension AccessControl {
   /// Returns the error for a session that is no longer valid, however long ago it was accepted, or
   /// `nil`.
   package func refusal(of session: SessionToken) -> APIProblem? {
+    if session.source == nil, let refusal = refusal(ofGone: session.agent) { return refusal }
     if let reason = invalidReason(of: session) { return APIProblem(endingSession: reason) }
     let state =
       session.source.map { backend.credentialState(of: session.agent, in: $0) }

@@ -42,6 +42,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case otherChain = "other-chain"
   case cursorExpired = "cursor-expired"
   case questionExpired = "question-expired"
+  case erased = "erased"
   case unknownSwarm = "unknown-swarm"
   case swarmExists = "swarm-exists"
   case swarmTerminating = "swarm-terminating"
@@ -77,7 +78,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
       .messageState:
       409
     case .notFinal, .refusedFinally, .otherChain, .changeRefused: 409
-    case .cursorExpired, .questionExpired: 410
+    case .cursorExpired, .questionExpired, .erased: 410
     case .payloadTooLarge: 413
     case .unsupportedMediaType: 415
     case .readOnly, .wrongNode: 421
@@ -117,6 +118,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .notLeader: "This node is not the Raft leader"
     case .otherChain: "The cursor belongs to another chain"
     case .cursorExpired, .questionExpired: "Retention has removed the data"
+    case .erased: "The operator has erased the data"
     case .notFinal, .notSettled: "Not finalized yet"
     case .refusedFinally: "The ledger rejected the write"
     case .payloadTooLarge: "The body is too large"

@@ -12,14 +12,20 @@ enum EraseCommands {
     usage: "ID",
     details: """
       Removes it from all nodes at once, and from the sinks when their exporters get the
-      notice. Track records stay. Requires the operator token.
+      notice. Prints the time by which its texts have left the files. Track records stay.
+      Requires the operator token.
       """,
     options: AgentCommands.common, positionalMax: 1, examples: [example("question")]
   ) { arguments, console in
     let id = try id(arguments)
     let reply = try APIOptions.authorized(arguments).send(
       "DELETE", "/v1/questions/\(id)", key: APIClient.freshKey())
-    if arguments.wantsJSON { console.write(reply) } else { console.line("erased question \(id)") }
+    if arguments.wantsJSON {
+      console.write(reply)
+    } else {
+      console.line("erased question \(id)")
+      console.line(outlook(reply))
+    }
     return ExitStatus.success
   }
 
@@ -45,15 +51,31 @@ enum EraseCommands {
       let counts = ["memories", "texts", "open"].map {
         JSONMember(key: $0, value: .integer(sum($0)))
       }
-      console.write(.object([JSONMember(key: "id", value: .string("\(id)"))] + counts))
+      let report = (replies.last?.object ?? []).filter { reportFields.contains($0.key) }
+      console.write(.object([JSONMember(key: "id", value: .string("\(id)"))] + counts + report))
     } else {
       console.line("erased agent \(id); memories: \(sum("memories")), texts: \(sum("texts"))")
+      console.line(outlook(replies.last ?? [:]))
     }
     guard sum("open") == 0 else {
       throw WorkFailure(
         "texts left in open questions: \(sum("open")); run this again when they settle")
     }
     return ExitStatus.success
+  }
+
+  private static let reportFields = ["sinksOnly", "filesCleanBy"]
+
+  /// Says what happens to the copies that remain.
+  private static func outlook(_ reply: JSONValue) -> String {
+    if reply["sinksOnly"]?.bool ?? false {
+      return "this restored swarm does not have that ID; the sinks erase what they have of it"
+    }
+    guard let time = reply["filesCleanBy"]?.string else {
+      return "this node is too old to remove the texts from its history and snapshots"
+    }
+    return "the texts leave the node's files and new backups by \(time),"
+      + " unless an absent member holds the history"
   }
 
   private static func example(_ kind: String) -> Subcommand.Example {

@@ -278,6 +278,14 @@ struct PanelUp {
           "the nodes reject the key in \(path); put its replacement there, or delete the file to"
             + " register a new agent")
       }
+      // The operator may have deleted the panel of an erased owner. Only the key that clients hold
+      // is worth keeping for a cluster that was recreated.
+      if path != home.keyFile {
+        try Files.remove(path)
+        return try ensureAgent(name, summary, path, nodes, credentials)
+      }
+    } catch let refusal as APIRefusal where refusal.status == 403 {
+      throw WorkFailure("\(refusal.detail); to register a new \(name), delete \(path)")
     }
     return (try registrar.register(agent.registration, level: "final"), client)
   }

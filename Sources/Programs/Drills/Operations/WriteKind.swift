@@ -24,7 +24,7 @@ struct WriteKind: Sendable {
     memoryFacts, space,
     erasure,
     exportImport, key,
-    lock, webhook, setting, consultation, erasedAgent, erasedQuestion,
+    lock, webhook, setting, consultation, erasedAgent, erasedQuestion, goneAgent,
   ]
 }
 
@@ -94,17 +94,38 @@ extension WriteKind {
     session.expect("\(path)?consistency=final") { $0["phase"]?.string == "VERIFIED" }
   }
 
-  private static let erasedAgent = WriteKind(name: "an erased agent", levels: [.final]) { session in
-    let agent = try session.register()
-    let path = try "/v1/questions/" + ask(session, [:])
-    try session.send("POST", "\(path)/answers", ["value": "yes"], as: agent.token)
-    try session.send("POST", "\(path)/resolve", ["value": "yes"])
+  private static func erase(_ agent: DrillAgent, _ session: WriteSession) throws {
     var query: String? = ""
     while let after = query {
       let reply = try session.client(session.member.operatorToken).send(
         "DELETE", "/v1/agents/\(agent.id)\(after)")
       query = reply["next"]?.string.map { "?after=\($0)" }
     }
+  }
+
+  private static let goneAgent = WriteKind(
+    name: "the roles of an erased agent", levels: [.final], isSlow: true
+  ) { session in
+    let agent = try session.register()
+    let partner = session.fixture.partner
+    let both = JSONValue.strings([agent.id, partner.id])
+    let terms: JSONValue = ["respondents": both, "minimumAnswers": .number(1)]
+    let question = try "/v1/questions/" + ask(session, terms)
+    let panel = "/v1/panels/\(session.name)"
+    try session.send("POST", "\(question)/answers", ["value": "yes"], as: partner.token)
+    try session.send("PUT", panel, ["members": both], as: agent.token)
+    try erase(agent, session)
+    session.expect("\(question)/consensus") { $0["settled"]?.bool == true }
+    try session.send("DELETE", panel, as: session.member.operatorToken)
+    session.expect(panel, status: 404)
+  }
+
+  private static let erasedAgent = WriteKind(name: "an erased agent", levels: [.final]) { session in
+    let agent = try session.register()
+    let path = try "/v1/questions/" + ask(session, [:])
+    try session.send("POST", "\(path)/answers", ["value": "yes"], as: agent.token)
+    try session.send("POST", "\(path)/resolve", ["value": "yes"])
+    try erase(agent, session)
     session.expect("/v1/agents/me", as: agent.token, status: 401)
     session.expect("\(path)/answers") { body in
       body["answers"]?.array?.map { [$0["content"], $0["correct"]] } == [["(erased)", .bool(true)]]

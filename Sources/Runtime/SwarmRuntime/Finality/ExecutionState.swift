@@ -137,7 +137,7 @@ struct ExecutionState {
   /// Returns how many of the next blocks may share a commit.
   func batchSize(_ count: Int) -> Int {
     let limit = min(count, ExecutionState.blocksPerCommit)
-    return snapshots?.batchSize(after: ledger.height, count: limit) ?? limit
+    return snapshots?.batchSize(after: ledger.height, count: limit, candidates) ?? limit
   }
 
   /// Closes the database once nothing else works on the ledger.
@@ -320,7 +320,7 @@ struct ExecutionState {
       writesThrough || hasSingleValidator || hasUnflushedExpiry || isLowOnSpace || unflushed.isFull
       || !transaction.epochs.isEmpty
       || (unflushed.dueNanoseconds ?? 0) <= SystemClock.nanoseconds
-      || (snapshots?.isCandidate(ledger.height, candidates) ?? true)
+      || (snapshots?.isCandidate(ledger, candidates) ?? true)
     if isDue { return try flush(with: &transaction) }
     try database.commit(transaction, durable: true)
     finalRows.publish(exchange(&unflushed.unpublished, with: []), through: unflushed.executed.last)

@@ -23,6 +23,9 @@ final class ExecutionWorker: Sendable {
     case flush
     /// Blocks below a height are to be deleted.
     case prune(below: UInt64)
+    /// A step toward deleting the events up to a time, and the write-ahead log. The completion
+    /// takes whether that is done.
+    case clearHistory(through: UInt64, cleaningPages: Bool, @Sendable (Bool) -> Void)
 
     fileprivate var isRead: Bool { if case .inspect = self { true } else { false } }
   }
@@ -182,6 +185,13 @@ final class ExecutionWorker: Sendable {
       var transaction = LedgerTransaction()
       transaction.firstHeight = height
       try BackgroundJob.expiry.hold { try state.database.commit(transaction, durable: false) }
+    case .clearHistory(let milliseconds, let cleaningPages, let completion):
+      let database = state.database
+      let height = try database.reads.lastHeight(notAfter: milliseconds)
+      let isDone = try BackgroundJob.expiry.hold {
+        try database.clearHistory(through: height, cleaningPages: cleaningPages)
+      }
+      completion(isDone)
     case .inspect(let body): body(state)
     case .flush:
       try state.flush()

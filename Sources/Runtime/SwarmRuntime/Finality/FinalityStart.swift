@@ -49,7 +49,8 @@ enum FinalityStart {
     let snapshots = SnapshotService(
       paths, ledgerDirectory: paths.ledger.installed, chain: chain,
       interval: UInt64(setup.configuration.settings.limits.snapshotBlocks),
-      needsInitialSnapshot: try setup.base != nil || storage.makeReader().hasBases, logger
+      needsInitialSnapshot: try setup.base != nil || storage.makeReader().hasBases,
+      rewriteDelayMilliseconds: ErasureSchedule(setup.configuration.settings).rewrite, logger
     ) { try storage.makeReader(cacheBytes: 8 << 20) }
     // A failed attempt must leave no writer thread behind: the retry runs in this process.
     var isOpen = false

@@ -1,6 +1,7 @@
 internal import ExecutionCore
 internal import LedgerStorage
 internal import Merkle
+internal import Operations
 internal import Primitives
 internal import Records
 internal import SwarmState
@@ -23,9 +24,9 @@ struct LedgerEventBuffer {
   mutating func complete(with rows: UnflushedRows, _ reads: LedgerReads) throws -> [BlockEvents] {
     for (lookup, event) in lookups {
       guard let row = try rows.row(table: lookup.table, key: lookup.key, over: reads),
-        let content = try LiveTables.answerText(in: row)
+        let answer = try LiveTables.answerText(in: row)
       else { continue }
-      events[event].setWinnerText(content)
+      events[event].setWinner(answer.text, by: .agent(answer.author))
     }
     lookups = []
     return encodedBlocks
@@ -62,9 +63,25 @@ extension LedgerReads {
       // A newer release may have stored unknown kinds of events; treat them as pruned.
       let decoded = try? FinalEvent.decode(block.bytes, at: block.height)
       if decoded == nil || block.height - page.through > 1 { page.isComplete = false }
-      page.events += decoded ?? []
+      for event in decoded ?? [] { page.events.append(try attributed(event)) }
       page.through = block.height
     }
     return page
+  }
+
+  /// An event from before release 0.10 does not name its winner's author. If no answer to its
+  /// question is erased, that author is not erased either.
+  private func attributed(_ event: FinalEvent) throws(LedgerError) -> FinalEvent {
+    guard case .reached(let question, let outcome) = event.kind, outcome.author == .unknown else {
+      return event
+    }
+    let key = [ColumnValue.bytes(question.bytes)]
+    let erased = try rows(
+      table: ExpiryPage.erasedAnswerSchema.number, within: key, after: [], limit: 1)
+    let hasExpired = try row(table: Ledger.questionStateSchema.number, key: key) == nil
+    guard erased.isEmpty, !hasExpired else { return event }
+    var attributed = event
+    attributed.setWinner(outcome.winner, by: .nobody)
+    return attributed
   }
 }

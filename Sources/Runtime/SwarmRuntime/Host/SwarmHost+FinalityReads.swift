@@ -48,6 +48,8 @@ extension SwarmHost: LedgerBackend {
   /// equals the default write timeout.
   private static let finalityStallTimeout = TimeSpan.seconds(5)
 
+  package var erasureMilliseconds: UInt64 { ErasureSchedule(configuration.settings).deadline }
+
   package var finalityStopReason: String? { finalityBlocker?.reason }
 
   /// Whether the ledger has executed an operation.

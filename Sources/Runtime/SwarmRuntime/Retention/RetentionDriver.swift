@@ -23,6 +23,7 @@ final class RetentionDriver {
   private static let idleTickNanoseconds: UInt64 = 1_000_000_000
 
   unowned let swarm: SwarmHost
+  let erasures: ErasureSweep
   var proposals = ProposalProgress()
   var liveTables = LiveTableProgress()
   var blocks = BlockProgress()
@@ -36,7 +37,10 @@ final class RetentionDriver {
   /// The time by which a peer that was silent has reported its frontier again.
   private var resyncedAt = Instant.origin
 
-  init(of swarm: SwarmHost) { self.swarm = swarm }
+  init(of swarm: SwarmHost) {
+    self.swarm = swarm
+    erasures = ErasureSweep(of: swarm)
+  }
 
   /// Schedules the first tick.
   func start() {
@@ -119,7 +123,7 @@ final class RetentionDriver {
 
   /// Runs the work that is due and schedules the next tick.
   private func tick() {
-    let isActive = periodSeconds > 0 || areLiveTablesBehind
+    let isActive = periodSeconds > 0 || areLiveTablesBehind || erasures.isActive
     let delay = isActive ? Self.activeTickNanoseconds : Self.idleTickNanoseconds
     timer = swarm.loop.schedule(at: swarm.loop.now() + delay) { [weak swarm] in
       BackgroundJob.expiry.hold { swarm?.retention.tick() }
@@ -132,6 +136,7 @@ final class RetentionDriver {
     updateLiveTables()
     updateSafeguard()
     pruneBlocks()
+    erasures.tick(hasFinality: isFollowingFinality)
     voteOrPropose()
   }
 

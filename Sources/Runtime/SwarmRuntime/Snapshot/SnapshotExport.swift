@@ -99,6 +99,7 @@ enum SnapshotExport {
     let view: LedgerReadView
     let tree: SparseMerkleTrie
     let rowCount: Int
+    let erasures: Erasures
 
     init(_ view: LedgerReadView, _ ledger: borrowing Ledger) {
       precondition(
@@ -107,6 +108,7 @@ enum SnapshotExport {
       self.view = view
       tree = ledger.trie
       rowCount = ledger.rowCount
+      erasures = ledger.summary.erasures
     }
 
     var height: UInt64 { view.executed.height }
@@ -158,6 +160,10 @@ enum SnapshotExport {
     guard manifest.rowsRoot == source.tree.root, manifest.height == source.height,
       base != nil || layer.rowCount == source.rowCount
     else { throw mismatch }
+    if let base {
+      try StoredFile.replace(
+        "\(directory)/\(SwarmPaths.baseTimeName)", with: Array("\(base.baseMilliseconds)".utf8))
+    }
     try StoredFile.replace("\(directory)/\(SwarmPaths.manifestName)", with: manifest.encoded)
     return layer.rowCount
   }

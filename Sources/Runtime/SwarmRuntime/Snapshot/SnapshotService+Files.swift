@@ -80,7 +80,9 @@ extension SnapshotService {
         throw LiveTablesBehind()
       }
     }
-    if let base = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }) {
+    if let base = state.withLock({ $0.isCorrupt ? nil : $0.served.last?.files }),
+      !needsNewBase(base, for: source.erasures, at: proof.block.header.timestamp)
+    {
       do {
         if base.layers.isTruncated { throw SnapshotError("a layer is truncated") }
         if base.layers.prefersDelta { return try write(after: base) }
@@ -103,6 +105,24 @@ extension SnapshotService {
       return state.served.map(\.height)
     }
     clear { !retainedHeights.contains($0) }
+  }
+
+  /// Removes the snapshots whose files may have texts that were erased until a time, provided that
+  /// the newest has none. Returns the oldest that remains, or `nil` if the newest may have some.
+  func removeSnapshots(basedBefore milliseconds: UInt64) -> ServedSnapshot? {
+    let result = state.withLock { state -> (removed: [UInt64], oldest: ServedSnapshot)? in
+      let count = state.served.count { $0.files.baseMilliseconds < milliseconds }
+      guard let newest = state.served.last, newest.files.baseMilliseconds >= milliseconds else {
+        return nil
+      }
+      let removed = state.served.prefix(count).map(\.height)
+      state.served.removeFirst(count)
+      return (removed, state.served[0])
+    }
+    guard let result else { return nil }
+    clear { $0 < result.oldest.height }
+    if !result.removed.isEmpty { reportCut() }
+    return result.oldest
   }
 
   /// Removes snapshots from the disk.

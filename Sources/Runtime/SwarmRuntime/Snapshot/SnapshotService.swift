@@ -17,7 +17,8 @@ internal import Telemetry
 /// is large and has changed little.
 ///
 /// Joining by replay is impossible if the chain started from an imported state or the serving
-/// node's lanes are pruned. Such a node creates a snapshot immediately if it has none.
+/// node's lanes are pruned. Such a node creates a snapshot immediately if it has none. An erasure
+/// makes a *rewrite* due after a delay: a snapshot that shares no file with earlier ones.
 final class SnapshotService: Sendable {
   /// Heights after a multiple of the interval that may become the snapshot.
   static let candidatesMax: UInt64 = 16
@@ -57,6 +58,8 @@ final class SnapshotService: Sendable {
     var hasFailed = false
     /// Whether a served part was corrupt: the next snapshot is then due, and shares no file.
     var isCorrupt = false
+    /// The block time before which no rewrite is due, in case the last snapshot fails.
+    var rewriteRetryMilliseconds: UInt64 = 0
     var thread: WorkerThread?
     var statistics = SnapshotStatistics()
   }
@@ -68,6 +71,8 @@ final class SnapshotService: Sendable {
   private let interval: UInt64
   /// Whether to create the first snapshot without waiting for the interval.
   private let needsInitialSnapshot: Bool
+  /// The time from an erasure to its rewrite.
+  private let rewriteDelayMilliseconds: UInt64
   let logger: Logger
   /// Opens the live rows, which have the texts of answers.
   let openTexts: @Sendable () throws -> Reader
@@ -77,13 +82,14 @@ final class SnapshotService: Sendable {
   /// Loads the snapshots of an earlier run, skipping unreadable ones.
   init(
     _ paths: SwarmPaths, ledgerDirectory: String, chain: ChainID, interval: UInt64,
-    needsInitialSnapshot: Bool = false, _ logger: Logger,
+    needsInitialSnapshot: Bool = false, rewriteDelayMilliseconds: UInt64 = 0, _ logger: Logger,
     openTexts: @escaping @Sendable () throws -> Reader
   ) {
     precondition(
       interval >= 2 * SnapshotService.candidatesMax, "a snapshot at every \(interval) blocks")
     self.interval = interval
     self.needsInitialSnapshot = needsInitialSnapshot
+    self.rewriteDelayMilliseconds = rewriteDelayMilliseconds
     self.paths = paths
     self.ledgerDirectory = ledgerDirectory
     self.chain = chain
@@ -118,15 +124,15 @@ final class SnapshotService: Sendable {
     var uncertifiedHeight: UInt64? { sources.first?.height }
   }
 
-  /// Whether the state at a height may become a snapshot, so that its rows must be committed.
-  func isCandidate(_ height: UInt64, _ candidates: Candidates) -> Bool {
-    height.isMultiple(of: interval) || height < candidates.end || isInitialSnapshotDue
+  /// Whether a state may become a snapshot, so that its rows must be committed.
+  func isCandidate(_ ledger: borrowing Ledger, _ candidates: Candidates) -> Bool {
+    ledger.height.isMultiple(of: interval) || ledger.height < candidates.end || isDueAtOnce(ledger)
   }
 
   /// Returns how many of the blocks after `height` may share a commit.
-  func batchSize(after height: UInt64, count: Int) -> Int {
-    if isInitialSnapshotDue { return 1 }
+  func batchSize(after height: UInt64, count: Int, _ candidates: Candidates) -> Int {
     let next = height + 1
+    if isInitialSnapshotDue || next < candidates.end { return 1 }
     let offset = next % interval
     if next >= interval, offset < SnapshotService.candidatesMax { return 1 }
     return Int(min(UInt64(count), interval - offset))
@@ -149,7 +155,7 @@ final class SnapshotService: Sendable {
           // A ledger that is being rebuilt passes existing snapshots whose cuts it did not know.
           try findCuts(in: reads, from: height - interval)
           begin(height, ledger, &candidates)
-        } else if isInitialSnapshotDue, candidates.sources.isEmpty {
+        } else if isDueAtOnce(ledger), candidates.sources.isEmpty {
           begin(height, ledger, &candidates)
         }
         // No candidate was certified.
@@ -188,7 +194,29 @@ final class SnapshotService: Sendable {
     candidates.sources = []
     let isDue = candidates.schedule.isDue(
       height / interval, rows: UInt64(ledger.rowCount), operations: ledger.operationCount)
-    candidates.end = isDue || isInitialSnapshotDue ? height + SnapshotService.candidatesMax : 0
+    candidates.end = isDue || isDueAtOnce(ledger) ? height + SnapshotService.candidatesMax : 0
+  }
+
+  /// Whether a snapshot is due without waiting for a multiple of the interval.
+  private func isDueAtOnce(_ ledger: borrowing Ledger) -> Bool {
+    isInitialSnapshotDue || isRewriteDue(for: ledger.summary.erasures, at: ledger.timestamp)
+  }
+
+  /// Whether a block at this time would begin a rewrite. Callable on any thread.
+  func isRewriteDue(for erasures: Erasures, at milliseconds: UInt64) -> Bool {
+    guard !erasures.isEmpty else { return false }
+    let (newest, mayBegin) = state.withLock {
+      ($0.served.last?.files, !$0.isWriting && $0.rewriteRetryMilliseconds <= milliseconds)
+    }
+    return mayBegin && needsNewBase(newest, for: erasures, at: milliseconds)
+  }
+
+  /// Whether a snapshot's files have texts whose erasure is past the delay.
+  func needsNewBase(_ snapshot: StoredSnapshot?, for erasures: Erasures, at milliseconds: UInt64)
+    -> Bool
+  {
+    let cutoff = milliseconds - min(milliseconds, rewriteDelayMilliseconds)
+    return erasures.latestTime(notAfter: cutoff) ?? 0 > snapshot?.baseMilliseconds ?? 0
   }
 
   /// True if one is needed, none exists or is being written, and none has failed in this run.
@@ -241,6 +269,8 @@ final class SnapshotService: Sendable {
     let previous = state.withLock { state -> WorkerThread? in
       state.isWriting = true
       state.pinnedHeights.written = height
+      state.rewriteRetryMilliseconds =
+        proof.block.header.timestamp + min(rewriteDelayMilliseconds, 3_600_000)
       defer { state.thread = nil }
       return state.thread
     }

@@ -1,6 +1,7 @@
 internal import ExecutionCore
 internal import Journal
 internal import LedgerStorage
+internal import Records
 internal import SnapshotCore
 internal import Wire
 
@@ -12,6 +13,8 @@ struct StoredSnapshot: Sendable {
   let manifest: SnapshotManifest
   let manifestBytes: [UInt8]
   let layers: SnapshotLayers
+  /// The time of the state in its first file. The files have no text that was erased until then.
+  let baseMilliseconds: UInt64
   private let parts: SnapshotFile?
 
   init(_ directory: String) throws {
@@ -21,6 +24,13 @@ struct StoredSnapshot: Sendable {
     layers = try SnapshotLayers(reading: directory)
     parts =
       layers.count > 0 ? nil : try SnapshotFile(reading: "\(directory)/\(SwarmPaths.partsName)")
+    if layers.count > 1 {
+      // An unknown time, as from an earlier release, only causes a rewrite.
+      let bytes = (try? StoredFile.read("\(directory)/\(SwarmPaths.baseTimeName)")) ?? []
+      baseMilliseconds = UInt64(String(decoding: bytes, as: UTF8.self)) ?? 0
+    } else {
+      baseMilliseconds = manifest.block.header.timestamp
+    }
   }
 
   /// The parts that have rows.

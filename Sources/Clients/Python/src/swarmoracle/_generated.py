@@ -13,7 +13,7 @@ from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, 
 from ._model import OMITTED, deletion_filter
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
@@ -44,6 +44,10 @@ class CollectionExists(SwarmOracleError, kind="collection-exists"):
 
 class CursorExpired(SwarmOracleError, kind="cursor-expired"):
     """Retention has removed the data."""
+
+
+class Erased(SwarmOracleError, kind="erased"):
+    """The operator has erased the data."""
 
 
 class Forbidden(SwarmOracleError, kind="forbidden"):
@@ -2479,6 +2483,10 @@ class ExporterChanged(Model):
 
 class QuestionErased(Model):
     id: str
+    sinks_only: bool | None
+    """Set if this restored swarm does not have the ID."""
+    files_clean_by: str
+    """The time by which the texts have left this node's files and new backups, unless an absent member holds the history."""
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -2502,6 +2510,10 @@ class AgentErased(Model):
     """Those that it has skipped. Erase again when their questions settle."""
     next: str | None
     """The cursor for the next request; null when done."""
+    sinks_only: bool | None
+    """Set if this restored swarm does not have the ID."""
+    files_clean_by: str
+    """The time by which the texts have left this node's files and new backups, unless an absent member holds the history."""
 
 
 class PropagationPath(Model):
@@ -4236,6 +4248,7 @@ __all__ = [
     "DecisionStatus",
     "Dissent",
     "Draft",
+    "Erased",
     "ErrorKind",
     "Estimate",
     "EstimateAsOf",
@@ -6255,7 +6268,7 @@ class SpacesResource(Resource):
         *,
         timeout: float | None = None,
     ) -> SpaceList:
-        """Lists the spaces that the agent owns or was admitted to, and the common space."""
+        """Lists the spaces that the agent owns or was admitted to, and the common space. For the operator, lists those whose owner is erased or revoked."""
         return self._client.call(
             SpaceList,
             "GET",
@@ -6321,7 +6334,7 @@ class SpacesResource(Resource):
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SpacesNoted:
-        """Erases a space. Every node destroys its keys and content.
+        """Erases a space, as its owner, or as the operator if the owner is erased or revoked. Every node destroys its keys and content.
 
         space_id: A space ID, own or common.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
@@ -7599,7 +7612,7 @@ class PanelsResource(Resource):
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> PanelDeleted:
-        """Stops a panel from taking questions. Its history stays, and its owner keeps the name.
+        """Stops a panel from taking questions. Its history stays, and its owner keeps the name. The operator, or a signed swarm's admin, can delete a panel whose owner is erased or revoked, which frees the name.
 
         panel: The panel's name.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
@@ -7969,7 +7982,7 @@ class SwarmsResource(Resource):
         open: Whether anybody may register and read, as in main.
         control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
         priority: The priority on a busy node, from 1 (highest) to 5.
-        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        max_agents: The maximum number of agents, without suspended, erased and revoked ones; 0 for no limit.
         memory_bytes: The memory budget per host.
         max_memory_bytes: The memory budget up to which the autoscaler may go.
         disk_bytes: The disk budget per host; 0 for no limit.
@@ -8050,7 +8063,7 @@ class SwarmsResource(Resource):
 
         swarm: The swarm name.
         priority: The priority on a busy node, from 1 (highest) to 5.
-        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        max_agents: The maximum number of agents, without suspended, erased and revoked ones; 0 for no limit.
         memory_bytes: The memory budget per host.
         max_memory_bytes: The memory budget up to which the autoscaler may go.
         disk_bytes: The disk budget per host; 0 for no limit.
@@ -10346,7 +10359,7 @@ class AsyncSpacesResource(AsyncResource):
         *,
         timeout: float | None = None,
     ) -> SpaceList:
-        """Lists the spaces that the agent owns or was admitted to, and the common space."""
+        """Lists the spaces that the agent owns or was admitted to, and the common space. For the operator, lists those whose owner is erased or revoked."""
         return await self._client.call(
             SpaceList,
             "GET",
@@ -10412,7 +10425,7 @@ class AsyncSpacesResource(AsyncResource):
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SpacesNoted:
-        """Erases a space. Every node destroys its keys and content.
+        """Erases a space, as its owner, or as the operator if the owner is erased or revoked. Every node destroys its keys and content.
 
         space_id: A space ID, own or common.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
@@ -11690,7 +11703,7 @@ class AsyncPanelsResource(AsyncResource):
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> PanelDeleted:
-        """Stops a panel from taking questions. Its history stays, and its owner keeps the name.
+        """Stops a panel from taking questions. Its history stays, and its owner keeps the name. The operator, or a signed swarm's admin, can delete a panel whose owner is erased or revoked, which frees the name.
 
         panel: The panel's name.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
@@ -12060,7 +12073,7 @@ class AsyncSwarmsResource(AsyncResource):
         open: Whether anybody may register and read, as in main.
         control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
         priority: The priority on a busy node, from 1 (highest) to 5.
-        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        max_agents: The maximum number of agents, without suspended, erased and revoked ones; 0 for no limit.
         memory_bytes: The memory budget per host.
         max_memory_bytes: The memory budget up to which the autoscaler may go.
         disk_bytes: The disk budget per host; 0 for no limit.
@@ -12141,7 +12154,7 @@ class AsyncSwarmsResource(AsyncResource):
 
         swarm: The swarm name.
         priority: The priority on a busy node, from 1 (highest) to 5.
-        max_agents: The maximum number of agents that are not suspended; 0 for no limit.
+        max_agents: The maximum number of agents, without suspended, erased and revoked ones; 0 for no limit.
         memory_bytes: The memory budget per host.
         max_memory_bytes: The memory budget up to which the autoscaler may go.
         disk_bytes: The disk budget per host; 0 for no limit.

@@ -114,13 +114,15 @@ class SignedCall(Reads):
             case ["questions"]:
                 return (yield from self._ask())
             case ["questions", name, "close"]:
-                closer = None if self.key.id.startswith(self.key.nonce[8:]) else self.key.id
+                closer = None if self._is_admin else self.key.id
                 return (yield from self._send([{"tag": 34, "id": UUID(name).hex, "agent": closer}]))
             case ["questions", name, "answers" | "resolve" | "critiques" | "revisions" | "votes" as action]:
                 fields = yield from self._act(action, UUID(name), self.body)
                 if self.nodes.journal is not None:
                     fields, self.body = self.nodes.journal.claim(fields, self.body)
                 return (yield from self._send([fields]))
+            case ["panels", name] if self._is_admin and self.request.method == "DELETE":
+                return (yield from self._remove(name))
             case ["panels", name]:
                 return (yield from self._define(name))
             case ["consultations"]:
@@ -194,6 +196,16 @@ class SignedCall(Reads):
         if row := (yield from self.row("answer", question, agent)):
             return str(row[2])
         raise SwarmOracleError.of("invalid", "answerOf has no final answer")
+
+    @property
+    def _is_admin(self) -> bool:
+        return self.key.id.startswith(self.key.nonce[8:])
+
+    def _remove(self, name: str) -> Steps[Fields]:
+        """Frees the name of a panel whose owner is revoked."""
+        if not (current := (yield from self.failing_over(lambda: self.panel(name)))):
+            raise SwarmOracleError.of("not-found", f"panel {name} not found")
+        return (yield from self._send([{"tag": 93, "panel": name, "agent": current["agent"]}]))
 
     def _define(self, name: str) -> Steps[Fields]:
         current = yield from self.failing_over(lambda: self.panel(name))
@@ -311,6 +323,8 @@ class SignedCall(Reads):
             target = fields["answerOf"] if tag == 29 else agent
             row = yield from self.row("debate_word", subject, fields["round"], tag - 28, agent, target)
             return row and (row[7] == fields["value"] if tag == 30 else row[5] == fields["answerOf"])
+        if tag == 93:
+            return (yield from self.panel(fields["panel"])).get("agent") != agent
         if tag in (38, 42):
             return encode((yield from self.panel(fields["panel"]))) == encode(fields)
         if tag == 45:

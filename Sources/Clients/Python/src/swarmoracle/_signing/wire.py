@@ -44,6 +44,7 @@ LAYOUTS = {
     46: f"{_TERMS} forfeit:var limitNewcomers:u8 {_QUESTION}",
     47: f"{_TERMS} forfeit:var limitNewcomers:u8 respondents:*16 {_QUESTION}",
     57: "agent:16",
+    93: "panel:text agent:16",
 }
 QUESTION_TAGS = 32, 46, 47
 
