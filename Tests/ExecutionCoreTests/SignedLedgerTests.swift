@@ -192,7 +192,8 @@ struct SignedLedgerTests {
     var (tables, rows) = (LiveTables(), [Row]())
     tables.apply(swarm.history.blocks[0].bundles[0], into: &rows)
     #expect(rows.isEmpty)
-    #expect(try swarm.run(bodies: tour.accepted.map(\.envelope.operation)).last == .unknownAgent)
+    let codes = try swarm.run(bodies: tour.accepted.map(\.envelope.operation))
+    #expect(codes.suffix(3) == [.unknownAgent, .unknownAgent, .notAllowed])
     let signedSchemas = [
       Ledger.signerSchema, FinalVerdict.schema, Ledger.spellingSchema, Ledger.serialSchema,
     ]
