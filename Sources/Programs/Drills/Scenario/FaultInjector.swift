@@ -339,13 +339,17 @@ final class FaultInjector {
   }
 
   func remove(_ node: Int, _ fault: Fault) throws {
+    let start = SystemClock.nanoseconds
     do {
       try inject(fault, at: node) {
         try sendAsOperator("DELETE", "/v1/members/\(ids[node])")
         removed.insert(node)
       }
     } catch {
-      if !Self.isDefiniteRefusal(error) { uncertainRemovals[node] = fault }
+      guard !Self.isDefiniteRefusal(error) else { throw error }
+      // The node may have refused writes since the request, as one that is leaving.
+      uncertainRemovals[node] = fault
+      beginPhase(ScenarioPlan.label(of: fault, at: node), from: start, isDisruptive: true)
       throw error
     }
   }
@@ -410,19 +414,23 @@ final class FaultInjector {
     // A request that the change fails must fall into the new phase.
     let start = SystemClock.nanoseconds
     try effect()
-    guard phaseLog != nil, !arePhasesOver else { return start }
+    beginPhase(label, from: start, isDisruptive: isDisruptive)
+    return start
+  }
+
+  private func beginPhase(_ label: String, from start: UInt64, isDisruptive: Bool) {
+    guard phaseLog != nil, !arePhasesOver else { return }
     var phase = currentPhase(label, from: start)
     phase.isDisruptive = isDisruptive
     phaseLog?.add(phase)
     onChange()
-    return start
   }
 
   private func currentPhase(_ label: String, from start: UInt64) -> FaultPhase {
     var phase = FaultPhase(label, from: start)
     phase.stopped = nonMembers.union(ids.indices.filter { !hasProcess($0) })
     phase.impaired = impairedHosts().union(paused).union(stopping.keys).union(recovering)
-      .union(liars).subtracting(phase.stopped)
+      .union(liars).union(uncertainRemovals.keys).subtracting(phase.stopped)
     phase.blocked = network.blocked
     phase.delayMax = network.delayMax
     return phase
