@@ -115,6 +115,20 @@ import Testing
     #expect(requester.ends[request] == nil)
   }
 
+  @Test func `a request canceled before it is sent frees its slot`() throws {
+    let world = try TestNetwork()
+    let (requester, responder) = (try world.node(1), try world.node(2))
+    try world.connect(requester, to: responder)
+    responder.onRequest = { id, _ in _ = responder.transport.respond(to: id, frame: [1], last: true)
+    }
+    for _ in 0..<50 {
+      requester.transport.cancel(try sendRequest(requester, responder))
+      let request = try sendRequest(requester, responder)
+      try world.run("the next request is answered") { requester.ends[request] != nil }
+    }
+    #expect(responder.requests.count == 50)
+  }
+
   @Test func `the requester is notified when the responder cancels`() throws {
     let world = try TestNetwork()
     let (requester, responder) = (try world.node(1), try world.node(2))

@@ -264,11 +264,15 @@ int64_t cquic_connection_open_unidirectional(cquic_connection *connection) {
   return result == 0 ? stream : result;
 }
 
+// The library sends the frame queued last first. STOP_SENDING must precede RESET_STREAM: a peer
+// that has not seen the stream ignores it after a reset, and the stream would never close here.
 void cquic_connection_abandon(cquic_connection *connection, int64_t stream, uint64_t code) {
 #if CQUIC_STABLE_LIBRARY
-  ngtcp2_conn_shutdown_stream(connection->library, 0, stream, code);
+  ngtcp2_conn_shutdown_stream_write(connection->library, 0, stream, code);
+  ngtcp2_conn_shutdown_stream_read(connection->library, 0, stream, code);
 #else
-  ngtcp2_conn_shutdown_stream(connection->library, stream, code);
+  ngtcp2_conn_shutdown_stream_write(connection->library, stream, code);
+  ngtcp2_conn_shutdown_stream_read(connection->library, stream, code);
 #endif
 }
 
