@@ -34,6 +34,9 @@ struct cquic_connection {
   uint64_t latest_time;
   // How far the library's clock is ahead of the caller's.
   uint64_t skipped_time;
+  // The bytes written since the pacer's last update, and when its wait ends on the library's clock.
+  uint64_t unpaced_bytes;
+  uint64_t paced_until;
   // Whether something of the packet read last could be decrypted.
   bool has_heard;
   ngtcp2_sockaddr_union local;

@@ -3,6 +3,21 @@
 
 #include <string.h>
 
+// Ends the pacer's wait once the whole burst is acknowledged.
+//
+// The wait is proportional to the smoothed RTT, which includes the pause of a peer that resumes. It
+// then leaves the link idle for seconds, and so also withholds the samples that would correct it.
+// The library has no call for this, so its clock skips the wait; nothing is in flight to be timed.
+static void end_idle_pacing(cquic_connection *connection, uint64_t now) {
+  uint64_t time = cquic_clamped(connection, now);
+  if (connection->paced_until <= time)
+    return;
+  cquic_statistics statistics;
+  cquic_connection_statistics(connection, &statistics);
+  if (statistics.bytes_in_flight == 0)
+    cquic_connection_skip_time(connection, connection->paced_until - time);
+}
+
 int64_t cquic_connection_read(cquic_connection *connection, cquic_address remote,
                               const uint8_t *packet, size_t length, uint64_t now) {
   ngtcp2_path path = cquic_path(connection, remote);
@@ -13,6 +28,7 @@ int64_t cquic_connection_read(cquic_connection *connection, cquic_address remote
   connection->has_heard = cquic_decrypted() != decrypted;
   switch (result) {
   case 0:
+    end_idle_pacing(connection, now);
     return CQUIC_READ_OK;
   case NGTCP2_ERR_DRAINING:
   case NGTCP2_ERR_CLOSING:
@@ -71,8 +87,10 @@ int64_t cquic_connection_write(cquic_connection *connection, uint8_t *destinatio
       connection->library, &storage.path, &information, destination, capacity, &consumed, flags,
       stream, data, count, cquic_clamped(connection, now));
   *taken = consumed;
-  if (result > 0)
+  if (result > 0) {
     copy_remote(&storage, remote, remote_length);
+    connection->unpaced_bytes += (uint64_t)result;
+  }
   if (result == NGTCP2_ERR_STREAM_SHUT_WR)
     connection->callbacks.stream_stopped(connection->owner, stream, 0);
   return translated(result);
@@ -91,8 +109,10 @@ int64_t cquic_connection_write_datagram(cquic_connection *connection, uint8_t *d
       connection->library, &storage.path, &information, destination, capacity, &taken,
       NGTCP2_WRITE_DATAGRAM_FLAG_NONE, 0, &vector, 1, cquic_clamped(connection, now));
   *accepted = taken != 0;
-  if (result > 0)
+  if (result > 0) {
     copy_remote(&storage, remote, remote_length);
+    connection->unpaced_bytes += (uint64_t)result;
+  }
   return translated(result);
 }
 
@@ -187,8 +207,15 @@ void cquic_connection_sent(cquic_connection *connection, uint64_t now) {
   cquic_statistics statistics;
   cquic_connection_statistics(connection, &statistics);
   bool has_round_trip = statistics.minimum_rtt != UINT64_MAX;
-  if (ngtcp2_conn_get_handshake_completed(connection->library) && has_round_trip)
-    ngtcp2_conn_update_pkt_tx_time(connection->library, cquic_clamped(connection, now));
+  if (!ngtcp2_conn_get_handshake_completed(connection->library) || !has_round_trip)
+    return;
+  uint64_t time = cquic_clamped(connection, now);
+  ngtcp2_conn_update_pkt_tx_time(connection->library, time);
+  // The library paces at 1.25 windows per smoothed RTT (RFC 9002, section 7.7).
+  uint64_t window = statistics.congestion_window_bytes;
+  uint64_t bytes = connection->unpaced_bytes < window ? connection->unpaced_bytes : window;
+  connection->paced_until = time + statistics.smoothed_rtt * 4 / 5 / window * bytes;
+  connection->unpaced_bytes = 0;
 }
 
 uint64_t cquic_connection_expiry(cquic_connection *connection) {
