@@ -124,6 +124,7 @@ let foundations: [Target] = [
   module("JSONText", in: "Foundations", ["Primitives"]),
   module("GraphQLText", in: "Foundations", ["JSONText", "Primitives"]),
   module("Records", in: "Foundations", ["Primitives", "Wire", "Crypto", "Merkle"]),
+  module("Replies", in: "Foundations", ["JSONText"]),
   module("Retrieval", in: "Foundations", ["Primitives"]),
 ]
 
@@ -265,8 +266,8 @@ let interfaces: [Target] = [
     "QuestionService", in: "Interfaces",
     [
       "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit",
-      "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "ServiceKit", "SwarmBackend",
-      "SwarmQueries", "SwarmState",
+      "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "Replies", "ServiceKit",
+      "SwarmBackend", "SwarmQueries", "SwarmState",
     ]),
   module(
     "LedgerService", in: "Interfaces",
@@ -291,9 +292,9 @@ let interfaces: [Target] = [
   module(
     "PanelService", in: "Interfaces",
     [
-      "AnswerCore", "Crypto", "ExecutionCore", "HandlerKit", "JSONText", "MemoryService",
-      "Operations", "PanelCore", "Primitives", "ProofFiles", "Records", "ServiceKit",
-      "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
+      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "HandlerKit", "JSONText",
+      "MemoryService", "Operations", "PanelCore", "Primitives", "ProofFiles", "Records", "Replies",
+      "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
     ]),
   module(
     "EventService", in: "Interfaces",
@@ -359,7 +360,7 @@ let clients: [Target] = [
     "SwarmOracleClient", in: "Clients",
     [
       "JSONText", "HTTPClient", "Platform", "Primitives", "Crypto", "AnswerCore", "Operations",
-      "PanelCore", "ProofFiles", "Records", "Wire",
+      "PanelCore", "ProofFiles", "Records", "Replies", "Wire",
     ])
 ]
 
@@ -458,7 +459,7 @@ let programs: [Target] = [
     "ModelAgents", in: "Programs",
     [
       "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "HTTPClient", "Platform",
-      "Configuration", "Operations", "Records",
+      "Configuration", "Operations", "Records", "Replies",
     ]),
   module(
     "Export", in: "Programs",

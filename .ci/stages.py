@@ -67,6 +67,7 @@ PHASES = [
         Stage("frameworks", 'Tests/Interop/frameworks.sh "$PROGRAM"', SMOKE),
         Stage("monitoring", 'Tests/Monitoring/monitoring.sh "$PROGRAM"', SAME),
         Stage("panels", f"{SUITE} panels Mocks"),
+        Stage("agreement", f"{SUITE} agreement"),
         Stage("grading", f"{SUITE} grading", SAME),
         Stage("grading-swarm", f"{OTHER_SWARM} {SUITE} grading"),
         Stage("panel-replay", f"{SUITE} panel_replay", SAME),

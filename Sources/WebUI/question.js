@@ -56,6 +56,7 @@ function result({ unit }, outcome) {
     outcome.capChangedWinner && h('p.note', 'Without the cap on nodes or newcomers, another answer would lead.'),
     outcome.reestimated && h('p.note', 'The winner is final. Shares and weights are re-estimated from current track records.'),
     outcome.inferred && h('p.note', 'The leading group joins answers that are worded differently.'),
+    outcome.guessed && h('p.note', `${outcome.guessed} of its answers joined it only by a guess, and make no consensus.`),
     certainty?.band?.verified > 0 && h('p.note', `Calibration: the swarm was correct on ${certainty.band.right} of ${
       count(certainty.band.verified, 'resolved question')} with similar confidence.`))
 }

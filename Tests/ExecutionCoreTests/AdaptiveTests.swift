@@ -24,7 +24,8 @@ extension Consultation {
 
   /// Runs a block with one draft; 0 is a pass.
   fileprivate mutating func say(
-    _ value: UInt64, by member: UInt64, action: UInt64 = 0, wording: UInt64 = 0
+    _ value: UInt64, by member: UInt64, action: UInt64 = 0, wording: UInt64 = 0,
+    fields: [UInt8]? = nil
   ) {
     var item =
       value == 0
@@ -33,6 +34,7 @@ extension Consultation {
     item.keys = .init()
     item.keys?.action = KeyedHash(high: 0, low: action)
     item.keys?.wording = KeyedHash(high: 0, low: wording)
+    item.fieldBytes = fields?.flatMap { Array(repeating: $0, count: Contribution.fieldHashBytes) }
     add(item)
     wait(0)
   }
@@ -61,6 +63,18 @@ extension Consultation {
 }
 
 struct AdaptiveTests {
+  @Test(arguments: [PanelRule.vote, .adaptive])
+  func `a majority that differs on a second field still wins the first`(rule: PanelRule) throws {
+    var state = Consultation(rule, members: 5)
+    let drafts: [[UInt8]] = [[1, 10], [1, 10], [2, 11], [2, 12], [2, 13]]
+    for (member, fields) in zip(UInt64(1)..., drafts) {
+      state.say(member, by: member, action: UInt64(fields[1]), fields: fields)
+    }
+    state.wait(1_000_000)
+    #expect(state.winner?.member == Make.agent(3) && state.isDecidedByAction)
+    #expect(try Consultation(decoding: state.encoded) == state)
+  }
+
   /// Returns a record in which each member has the first so many questions right.
   private func record(right: [Int], of count: Int = 100) -> TrackRecord {
     var record = TrackRecord()

@@ -125,7 +125,7 @@ struct SignatureVectorTests {
         [
           "panel": body.name, "space": body.space.bytes, "members": body.members.map(\.bytes),
           "askers": body.askers.map(\.bytes), "minimumAnswers": body.minimumAnswers,
-        ], body.procedure, body.policy, body.policy?.options)
+        ], body.procedure, body.policy, body.policy?.options, body.comparison)
     case .panel(.consult(let body)):
       return join(
         [
@@ -140,6 +140,9 @@ struct SignatureVectorTests {
           "outputTokens": body.outputTokens, "action": body.keys?.action.bytes,
           "wording": body.keys?.wording.bytes,
         ], body.text)
+    case .panel(.resolve(let body)):
+      return join(
+        ["value": body.value.bytes, "witness": "", "aliases": body.aliasBytes], body.text)
     case .panel(.remove(let body)): return ["panel": body.name, "agent": body.owner.bytes]
     case .panel(.cancel(let body)):
       return ["id": body.consultation.bytes, "automatic": body.isAutomatic]
@@ -179,6 +182,8 @@ struct SignatureVectorTests {
         "heartbeatNodes": part.heartbeatNodes, "cancels": part.cancelsAbandoned,
         "fails": part.failsTruncated, "draftUsage": part.reportsDraftUsage,
       ]
+    case let part as PanelComparison:
+      ["derive": part.derivesValues, "compare": part.pointerLines, "calibration": part.calibration]
     case let part as QuestionTerms:
       [
         "mode": part.mode.rawValue, "rounds": part.rounds, "reward": part.rewardMillionths,

@@ -17,7 +17,7 @@ struct SignedSwarm {
   static let agents = keys.map { AgentID(publicKey: $0.publicKey) }
   static let asker = agents[5]
   static let form = AnswerFormat(.short).lenient
-  static let signedTags = Set<UInt8>([1, 57, 93]).union(25...35).union(37...47)
+  static let signedTags = Set<UInt8>([1, 57, 93, 94, 95]).union(25...35).union(37...47)
 
   var history: History
   /// Each envelope of `accept`, with the state before its block.
@@ -122,14 +122,15 @@ struct SignedSwarm {
 
   mutating func ask(
     _ mode: QuestionMode = .hybrid, rounds: UInt8 = 0, choices: [String] = [],
-    policy: QuestionPolicy = QuestionPolicy(boundsWeights: true), respondents: [Int] = []
+    policy: QuestionPolicy = QuestionPolicy(boundsWeights: true), respondents: [Int] = [],
+    text: String = "Which city is it?", kind: AnswerFormat.Kind = .short, by asker: Int = 5
   ) throws -> QuestionID {
-    let form = choices.isEmpty ? Self.form : AnswerFormat(.choice)
+    let form = choices.isEmpty ? AnswerFormat(kind).lenient : AnswerFormat(.choice)
     var body = QuestionPosting(terms: QuestionTerms(form, policy: policy))
     body.terms?.mode = mode
     body.terms?.rounds = rounds
     body.terms?.respondents = respondents.map { Self.agents[$0] }.sorted()
-    (body.asker, body.text, body.choices) = (Self.asker, "Which city is it?", choices)
+    (body.asker, body.text, body.choices) = (Self.agents[asker], text, choices)
     (body.deadlineMilliseconds, body.minimumAnswers) = (now + 5_000, 1)
     body.question = SwarmOperation.ask(body).subjectID()
     try accept(.ask(body))
@@ -251,6 +252,20 @@ extension SignedSwarm {
     open = try #require(panels.open[keyed.id])
     (cancellation.consultation, cancellation.agent) = (keyed.id, Self.asker)
     try accept(.panel(.contribute(contribution(to: open, by: 0, 1))), .panel(.cancel(cancellation)))
+    let aliased = request(.rank)
+    try accept(panel { $0.replace(PanelComparison(isNewPanel: true)) }, .panel(.consult(aliased)))
+    for _ in 0..<2 {
+      open = try #require(panels.open[aliased.id])
+      for agent in 0..<5 {
+        var item = contribution(to: open, by: agent, 1)
+        if open.steps.count > 1 { item.kind = .abstained }
+        try accept(.panel(.contribute(item)))
+      }
+    }
+    let records = try history.rows(of: PanelTables.outcome).map(PanelTables.consultation)
+    truth.witness = try #require(records.first { $0.request.id == aliased.id }).encoded
+    truth.aliases = [KeyedHash(high: 0, low: 1)]
+    try accept(.panel(.resolve(truth)))
   }
 }
 

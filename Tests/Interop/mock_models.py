@@ -49,7 +49,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         self.server.requests.append((request, self.headers))
         status, reply = 404, {"error": {"message": "no such model"}}
-        if request["model"] in self.server.gates:
+        if response := self.server.intercept(self.path, request):
+            status, reply = response
+        elif request["model"] in self.server.gates:
             while not self.server.gates[request["model"]].wait(0.05):
                 if select.select([self.connection], [], [], 0)[0]:
                     self.server.aborted.append(request["model"])
@@ -75,6 +77,8 @@ class Models(http.server.ThreadingHTTPServer):
         super().__init__(("127.0.0.1", 0), Handler)
         self.requests, self.gates = [], {model: threading.Event() for model in names}
         self.script, self.aborted = script, []
+        # Returns a status and a body to send in place of the script's message.
+        self.intercept = lambda path, request: None
         for gate in self.gates.values():
             gate.set()
         if tls:

@@ -1,4 +1,5 @@
 """Asks a panel on four nodes through five client packages: plain, streamed, structured and in a tool loop.
+Then runs the manual's recipes for reading the agreement.
 
     panel_clients.py EXECUTABLE CLUSTER_DIRECTORY
 
@@ -7,7 +8,9 @@ The panel is named gpt-4o, so the clients' code is as for OpenAI; only two varia
 
 import asyncio
 import os
+import re
 import sys
+from pathlib import Path
 
 import agents
 import openai
@@ -115,6 +118,18 @@ async def autogen():
     await client.close()
 
 
+def run_recipes():
+    page = (Path(__file__).parents[2] / "docs/reference/openai.md").read_text()
+    helper, *recipes = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+    assert len(recipes) == 5
+    for recipe in recipes:
+        names = {"question": QUESTION}
+        exec(helper + re.sub(r'(?<=model=")swarm|(?<=openai:)swarm', MODEL, recipe), names)
+        result = names["result"]
+        assert (result["agreeing"], result["answered"], result.get("confidence")) == (2, 3, None), recipe
+    print("passed: recipes")
+
+
 async def main(program, directory):
     with Panel(program, directory, *Models().options, nodes=4, name=MODEL) as panel:
         assert len(panel.nodes) == 4
@@ -124,6 +139,7 @@ async def main(program, directory):
             results = [result async for result in client()]
             assert results == [ANSWER, ANSWER, Capital(city="Canberra"), FORECAST], (client.__name__, results)
             print(f"passed: {client.__name__}")
+        await asyncio.to_thread(run_recipes)
 
 
 asyncio.run(main(*sys.argv[1:]))

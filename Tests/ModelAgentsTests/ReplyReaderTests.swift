@@ -38,7 +38,7 @@ struct ReplyReaderTests {
   }
 
   @Test(arguments: [
-    "{\"answer\": 42}", "42", "```\n42\n```", "The answer is **42**.", "{\"answer\": \"`42`\"}",
+    "{\"answer\": 42}", "42", "```\n42\n```", "The answer is **42**.", "`42`",
     "<thinking>6 times 7</thinking>\n{\"answer\": \"42\"}", "6 · 7\n\nFinal answer: 42",
   ])
   func `a free-text answer is extracted from the surrounding text and markup`(reply: String) {

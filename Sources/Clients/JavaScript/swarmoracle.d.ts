@@ -831,7 +831,7 @@ export interface TentativeOutcome {
   settled: boolean;
   /** The reason why the ledger rejected the question. */
   refusedBecause?: string;
-  /** The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block. */
+  /** The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block, or the conclusive one. */
   winner: string | null;
   /** True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records. */
   reestimated?: boolean;
@@ -839,10 +839,16 @@ export interface TentativeOutcome {
   capChangedWinner?: boolean;
   /** True if the leading group joins answers that are worded differently. */
   inferred?: boolean;
+  /** The answers that joined the leading group only by a guess. They make no consensus. */
+  guessed?: number;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
   /** In a signed swarm, whether no faulty node can have chosen the answer. */
   conclusive?: boolean;
+  /** In a signed swarm, the self-signing agents whose first answer is the winner. */
+  supporters?: number;
+  /** In a signed swarm, the number of agents of which a verdict needs more than half. */
+  electorate?: number;
   asOf: TentativeOutcomeAsOf;
   /** Deprecated: use phase and winner. Whether enough answers count for an outcome. */
   state: "decided" | "insufficient";
@@ -950,10 +956,16 @@ export interface FinalOutcome {
   capChangedWinner?: boolean;
   /** True if the leading group joins answers that are worded differently. */
   inferred?: boolean;
+  /** The answers that joined the leading group only by a guess. They make no consensus. */
+  guessed?: number;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
   /** In a signed swarm, whether no faulty node can have chosen the answer. */
   conclusive?: boolean;
+  /** In a signed swarm, the self-signing agents whose first answer is the winner. */
+  supporters?: number;
+  /** In a signed swarm, the number of agents of which a verdict needs more than half. */
+  electorate?: number;
 }
 
 export interface ExplanationAsOf {
@@ -992,7 +1004,7 @@ export interface Explanation {
   settled: boolean;
   /** The reason why the ledger rejected the question. */
   refusedBecause?: string;
-  /** The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block. */
+  /** The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block, or the conclusive one. */
   winner: string | null;
   /** True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records. */
   reestimated?: boolean;
@@ -1000,10 +1012,16 @@ export interface Explanation {
   capChangedWinner?: boolean;
   /** True if the leading group joins answers that are worded differently. */
   inferred?: boolean;
+  /** The answers that joined the leading group only by a guess. They make no consensus. */
+  guessed?: number;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
   /** In a signed swarm, whether no faulty node can have chosen the answer. */
   conclusive?: boolean;
+  /** In a signed swarm, the self-signing agents whose first answer is the winner. */
+  supporters?: number;
+  /** In a signed swarm, the number of agents of which a verdict needs more than half. */
+  electorate?: number;
   asOf: ExplanationAsOf;
   /** The ground truth; null until it is declared. */
   resolution: Resolution | null;
@@ -2488,6 +2506,7 @@ export interface SettingsSettings {
   retentionSeconds?: number;
   failureTolerance?: number;
   retentionScope?: "questions" | "all";
+  matching?: "lenient" | "strict";
   backupRecipients: Array<string>;
 }
 
@@ -2505,7 +2524,7 @@ export interface Settings {
 }
 
 export interface SettingSet {
-  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "backupRecipients";
+  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "matching" | "backupRecipients";
   value: unknown;
   /** The control plane revision after this request. */
   revision: number;
@@ -2999,6 +3018,9 @@ export interface Panel {
   onTruncation: string;
   usage: string;
   heartbeatNodes: number;
+  derive?: string;
+  compare?: Array<string>;
+  calibration?: number;
   /** Whether this is a retry of an earlier write. */
   replayed: boolean;
   /** The IDs of the operations that were written. */
@@ -3037,6 +3059,9 @@ export interface PanelEntry {
   onTruncation: string;
   usage: string;
   heartbeatNodes: number;
+  derive?: string;
+  compare?: Array<string>;
+  calibration?: number;
 }
 
 export interface PanelDeleted {
@@ -3055,6 +3080,8 @@ export interface PanelDeleted {
 export interface PanelTrackRecord {
   /** The resolved consultations that asked all current members. */
   truths: number;
+  /** The kind of request for which it vouches. */
+  kind?: "typed" | "chat" | "structured" | "tools";
   members: Array<PanelMemberRecord>;
   /** Five-fold cross-validated replays of ways to decide. */
   strategies: Array<PanelStrategyRecord>;
@@ -3120,12 +3147,18 @@ export interface Consultation {
   truth?: string;
   /** In a signed swarm, whether no faulty node can have chosen the answer. */
   conclusive?: boolean;
+  /** In a signed swarm, the self-signing agents whose first answer is the winner. */
+  supporters?: number;
+  /** In a signed swarm, the number of agents of which a verdict needs more than half. */
+  electorate?: number;
   /** The share of past answers with this agreement that were right. */
   confidence?: number;
   /** The number of those answers. */
   confidenceCount?: number;
   /** The number of drafts that share each compared field. */
   fields?: unknown;
+  /** The pointers of compare that match in no draft. */
+  unmatched?: Array<string>;
   /** In place of an answer below minConfidence, all answers. */
   drafts?: Array<Dissent>;
   /** The reason why it failed. */
@@ -3264,6 +3297,8 @@ export interface PanelTask {
   own?: Draft;
   /** The drafts to criticize, score or merge. */
   candidates: Array<Draft>;
+  /** True if the panel wants a value with each chat reply that has a short answer. */
+  derive?: boolean;
   /** In a synthesis, the reasons of the ballots. */
   reviews: Array<BallotReason>;
   /** In a signed swarm, the stored prompt, own draft, candidates and reviews. */
@@ -3883,7 +3918,7 @@ export interface LedgerResource {
   /** Returns a finality proof for an operation, verifiable offline against the genesis. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns a proof of a row's value or absence in the finalized state, verifiable offline against the genesis. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "track_base" | "expired_question" | "expired_memory" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "verification" | "refused_index" | "retention" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request" | "panel_track_record" | "agent_history" | "erased_answer" | "duplicate_increment" | "expired_consultation" | "erasure" | "signer" | "verdict" | "spelling" | "panel_serial", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "track_base" | "expired_question" | "expired_memory" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "verification" | "refused_index" | "retention" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request" | "panel_track_record" | "agent_history" | "erased_answer" | "duplicate_increment" | "expired_consultation" | "erasure" | "signer" | "verdict" | "spelling" | "panel_serial" | "panel_comparison", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns an operation's receipt: its execution result, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
   /** Returns the current version of every final row that changed after a cursor. */
@@ -3937,7 +3972,7 @@ export interface SettingsResource {
   /** Lists the cluster's settings. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Settings>;
   /** Changes a cluster setting. */
-  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
+  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "matching" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
   /** Returns the access policy, and the members that do not enforce it. */
   accessPolicy(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<AccessPolicy>;
   /** Replaces the operator token on all nodes. Takes a signature of the operator key, and no token. */
@@ -4009,7 +4044,7 @@ export interface MembersResource {
 
 export interface PanelsResource {
   /** Creates or replaces a panel. All writes to panels and consultations wait for finality. */
-  put(panel: string, members: Array<string>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; askers?: Array<string> | null; minimumAnswers?: number | null; space?: string | null; decide?: "vote" | "rank" | "synthesize" | "adaptive" | null; rounds?: number | null; seconds?: number | null; graceSeconds?: number | null; minConfidence?: number | null; samplePercent?: number | null; textSeconds?: number | null; onDisconnect?: "continue" | "cancel" | null; onTruncation?: "finish" | "error" | null; usage?: "total" | "draft" | null; heartbeatNodes?: number | null; idempotencyKey?: string }): Promise<Panel>;
+  put(panel: string, members: Array<string>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; askers?: Array<string> | null; minimumAnswers?: number | null; space?: string | null; decide?: "vote" | "rank" | "synthesize" | "adaptive" | null; rounds?: number | null; seconds?: number | null; graceSeconds?: number | null; minConfidence?: number | null; samplePercent?: number | null; textSeconds?: number | null; onDisconnect?: "continue" | "cancel" | null; onTruncation?: "finish" | "error" | null; usage?: "total" | "draft" | null; heartbeatNodes?: number | null; derive?: "on" | "off" | null; compare?: Array<string> | null; calibration?: number | null; idempotencyKey?: string }): Promise<Panel>;
   /** Returns a panel. */
   get(panel: string, options?: CallOptions): Promise<PanelEntry>;
   /** Stops a panel from taking questions. Its history stays, and its owner keeps the name. The operator, or a signed swarm's admin, can delete a panel whose owner is erased or revoked, which frees the name. */
@@ -4017,7 +4052,7 @@ export interface PanelsResource {
   /** Lists panels by name. */
   list(options?: CallOptions): AsyncGenerator<PanelEntry, void, void>;
   /** Returns a panel's weights, and its accuracy against calls and against confidence. */
-  record(panel: string, options?: CallOptions): Promise<PanelTrackRecord>;
+  record(panel: string, options?: CallOptions & { kind?: "typed" | "chat" | "structured" | "tools" }): Promise<PanelTrackRecord>;
   /** Lists the steps that wait for the calling member, oldest first. */
   tasks(panel: string, options?: CallOptions & { after?: number; waitMilliseconds?: number; concurrency?: number; latencyMilliseconds?: number; pausedMilliseconds?: number }): Promise<TaskList>;
 }
@@ -4034,7 +4069,7 @@ export interface ConsultationsResource {
   /** Lists a panel's consultations, newest first. Pages of up to 20 include the questions. */
   list(panel: string, options?: CallOptions & { resolved?: boolean }): AsyncGenerator<Consultation, void, void>;
   /** Declares the ground truth of a decided consultation, as its asker or the panel's owner. */
-  resolve(consultationId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<Consultation>;
+  resolve(consultationId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string>; idempotencyKey?: string }): Promise<Consultation>;
   /** Ends a consultation and aborts its model calls, as its asker or the panel's owner. One that has ended stays as it is. */
   cancel(consultationId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<Consultation>;
   /** Returns the receipt of a finished consultation, which verify-proof checks and recounts offline. */

@@ -415,7 +415,10 @@ export class SwarmOracle {
     const result = await new SignedCall(key, nodes, request, registeredKeys, this.#journal).run();
     const isDoubtful = result?.conclusive === false && (result.winner || result.answer);
     if (!isDoubtful || method === "PUT" || this.allowInconclusive) return result;
-    const message = "the outcome is not conclusive: a faulty node could have chosen it";
+    const { supporters, electorate } = result;
+    const needed = Math.floor(electorate / 2) + 1;
+    const reason = supporters < needed ? `and ${needed} are needed` : "but a faulty node could have chosen it";
+    const message = `the outcome is not conclusive: ${supporters} of ${electorate} support it, ${reason}`;
     throw new SwarmOracleError("inconclusive", message, { result });
   }
 
@@ -1671,11 +1674,11 @@ const operations = {
     revokeChange: { method: "DELETE", path: "/v1/member-changes/{changeId}", args: ["changeId"], key: true },
   },
   panels: {
-    put: { method: "PUT", path: "/v1/panels/{panel}", args: ["panel", "members"], query: ["consistency"], body: ["members", "askers", "minimumAnswers", "space", "decide", "rounds", "seconds", "graceSeconds", "minConfidence", "samplePercent", "textSeconds", "onDisconnect", "onTruncation", "usage", "heartbeatNodes"], key: true },
+    put: { method: "PUT", path: "/v1/panels/{panel}", args: ["panel", "members"], query: ["consistency"], body: ["members", "askers", "minimumAnswers", "space", "decide", "rounds", "seconds", "graceSeconds", "minConfidence", "samplePercent", "textSeconds", "onDisconnect", "onTruncation", "usage", "heartbeatNodes", "derive", "compare", "calibration"], key: true },
     get: { method: "GET", path: "/v1/panels/{panel}", args: ["panel"] },
     delete: { method: "DELETE", path: "/v1/panels/{panel}", args: ["panel"], query: ["consistency"], key: true },
     list: { method: "GET", path: "/v1/panels", pages: { rows: "panels", parameter: "after", size: 100 } },
-    record: { method: "GET", path: "/v1/panels/{panel}/record", args: ["panel"] },
+    record: { method: "GET", path: "/v1/panels/{panel}/record", args: ["panel"], query: ["kind"] },
     tasks: { method: "GET", path: "/v1/panels/{panel}/tasks", args: ["panel"], query: ["after", "waitMilliseconds", "concurrency", "latencyMilliseconds", "pausedMilliseconds"] },
   },
   consultations: {
@@ -1683,7 +1686,7 @@ const operations = {
     get: { method: "GET", path: "/v1/consultations/{consultationId}", args: ["consultationId"], query: ["transcript", "after", "waitMilliseconds"] },
     erase: { method: "DELETE", path: "/v1/consultations/{consultationId}", args: ["consultationId"], query: ["consistency"], key: true },
     list: { method: "GET", path: "/v1/panels/{panel}/consultations", args: ["panel"], query: ["resolved"], pages: { rows: "consultations", parameter: "after", size: 100 } },
-    resolve: { method: "PUT", path: "/v1/consultations/{consultationId}/truth", args: ["consultationId", "value"], query: ["consistency"], body: ["value"], key: true },
+    resolve: { method: "PUT", path: "/v1/consultations/{consultationId}/truth", args: ["consultationId", "value"], query: ["consistency"], body: ["value", "aliases"], key: true },
     cancel: { method: "POST", path: "/v1/consultations/{consultationId}/cancel", args: ["consultationId"], query: ["consistency"], key: true },
     receipt: { method: "GET", path: "/v1/consultations/{consultationId}/receipt", args: ["consultationId"], query: ["format"] },
     task: { method: "GET", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"] },

@@ -146,7 +146,8 @@ package struct QuestionLifecycle: Hashable, Sendable {
     if version < QuestionLifecycle.unifiedCountingVersion { return round < 3 }
     // There is nothing to debate if the answers are unanimous or too few.
     return round < rounds && !isClosedEarly
-      && outcome.map { $0.state == .decided && $0.groups.count > 1 } ?? false
+      && outcome.map { $0.state == .decided && ($0.groups.count > 1 || $0.guessedCount > 0) }
+        ?? false
   }
 
   /// Ends the answer phase or a debate round. `outcome` is `nil` if there are too few answers;

@@ -46,6 +46,14 @@ package struct RoundedNumber: Hashable, Comparable, Sendable {
     UInt64(bitPattern: mantissa << 12) | UInt64(truncatingIfNeeded: exponent) & 0xfff
   }
 
+  /// Whether another number is a multiple of this one, up to a sign and a power of ten.
+  func mayScale(to other: RoundedNumber) -> Bool {
+    guard mantissa != 0 else { return false }
+    var digits = mantissa
+    while digits.isMultiple(of: 10) { digits /= 10 }
+    return other.mantissa.isMultiple(of: digits)
+  }
+
   /// The JSON representation: plain digits unless the number is very large or very small.
   package var text: String {
     let digits = String(mantissa.magnitude).utf8.map { $0 - 0x30 }

@@ -116,8 +116,14 @@ package struct TentativeOutcome: Hashable, Sendable {
   package let plurality: AnswerKey?
   /// Whether all answers counted equally because no agent's track record carried weight.
   package let usedEqualVotes: Bool
-  /// Whether the first group holds more than two thirds of the total.
-  package let hasSupermajority: Bool
+  /// Whether the first group holds more than two thirds of the total, without the answers that
+  /// are left out.
+  package private(set) var hasSupermajority: Bool
+  /// The answers of the first group that joined it by a `Guess`, and are left out.
+  package var guessedCount = 0
+
+  /// Keeps the leader, but denies it a consensus.
+  package mutating func withholdConsensus() { hasSupermajority = false }
 
   /// Decides by weighted plurality; `answers` must be in stamp order. `AnswerWeight` derives each
   /// weight from the agent's *other* questions; if all weights are zero, each answer has weight

@@ -45,10 +45,13 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case failureTolerance = 18
   /// Whether retention covers only questions, or all history.
   case retentionScope = 19
+  /// Whether a match that ignores words can make a consensus.
+  case matching = 20
 
   /// The settings that each swarm has for itself.
   package static let perSwarm: [ControlSetting] = [
     .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
+    .matching,
   ]
 
   /// The settings that clients may read and change.
@@ -68,6 +71,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .retentionSeconds: "retentionSeconds"
     case .retentionScope: "retentionScope"
     case .failureTolerance: "failureTolerance"
+    case .matching: "matching"
     }
   }
 
@@ -81,6 +85,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .reads: ["open", "token"]
     case .ownership: ["shared", "owned"]
     case .retentionScope: ["questions", "all"]
+    case .matching: ["lenient", "strict"]
     }
   }
 
@@ -89,6 +94,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.initial
     case .writesPerMinute: 4
+    case .matching: 9
     case .failureTolerance, .retentionScope: ChangeTerms.protocolVersion
     case .swarmsMax, .retentionSeconds: SwarmGenesis.minimumVersion
     case .registration, .reads, .ownership: ControlOperation.accessVersion
@@ -105,7 +111,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
     case .rules: 1...UInt64(UInt16.max)
     case .writesPerMinute: 0...1_000_000
-    case .registration, .reads, .ownership, .retentionScope: 0...1
+    case .registration, .reads, .ownership, .retentionScope, .matching: 0...1
     }
   }
 
@@ -116,7 +122,9 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
     case .rules: UInt64(ProtocolVersion.initial)
-    case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope: 0
+    case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
+      .matching:
+      0
     }
   }
 

@@ -151,6 +151,7 @@ package struct ControlSettings: Hashable, Sendable {
   private var swarmsMax = ControlSetting.swarmsMax.defaultValue
   private var retentionSeconds = ControlSetting.retentionSeconds.defaultValue
   private var retentionScope = ControlSetting.retentionScope.defaultValue
+  private var matching = ControlSetting.matching.defaultValue
   private var failureTolerance = ControlSetting.failureTolerance.defaultValue
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
@@ -163,6 +164,11 @@ package struct ControlSettings: Hashable, Sendable {
     var settings = self
     settings.retentionSeconds = 0
     return settings
+  }
+
+  /// Turns on what new swarms of a protocol version have, and upgraded ones lack.
+  mutating func adoptDefaults(ofVersion version: UInt64) {
+    if version >= ControlSetting.matching.requiredVersion { matching = 1 }
   }
 
   /// Whether `protocolVersion` has every setting that differs from its default.
@@ -187,6 +193,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .reads: reads
       case .retentionSeconds: retentionSeconds
       case .retentionScope: retentionScope
+      case .matching: matching
       case .swarmsMax: swarmsMax
       case .failureTolerance: failureTolerance
       case .ownership: ownership
@@ -203,6 +210,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .reads: reads = newValue
       case .retentionSeconds: retentionSeconds = newValue
       case .retentionScope: retentionScope = newValue
+      case .matching: matching = newValue
       case .swarmsMax: swarmsMax = newValue
       case .failureTolerance: failureTolerance = newValue
       case .ownership: ownership = newValue

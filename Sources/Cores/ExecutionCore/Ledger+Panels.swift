@@ -12,7 +12,7 @@ struct PanelWork {
   var changed: Set<ConsultationID> = []
   /// The consultations that the block has resolved, which the row tree does not show yet.
   var resolved: Set<ConsultationID> = []
-  /// The panels whose track records have to be written.
+  /// The keys of the track records that have to be written.
   var graded: Set<String> = []
   /// The error of a lookup in the row tree, which fails the block.
   var fault: TrieFileError?
@@ -90,6 +90,18 @@ extension Ledger {
     summary.updatePanels { $0.update(record, of: name) }
   }
 
+  mutating func restoreComparison(_ columns: FinalColumns) throws(RestoreError) {
+    try columns.expect(PanelTables.comparison)
+    guard case .text(let name) = columns.row[0] else { throw columns.badValue(0) }
+    guard case .text(let pointerLines) = columns.row[2] else { throw columns.badValue(2) }
+    var settings = PanelComparison(isNewPanel: false)
+    settings.derivesValues = try columns.count(1, limit: 1) == 1
+    settings.pointerLines = pointerLines
+    settings.calibration = UInt32(try columns.count(3, limit: Int64(UInt32.max)))
+    let since = UInt64(try columns.count(4))
+    summary.updatePanels { $0.update(settings, of: name, since: since) }
+  }
+
   mutating func restoreConsultation(_ row: Row) throws(RestoreError) {
     let consultation = try PanelTables.consultation(row)
     summary.updatePanels { $0.update(consultation) }
@@ -103,10 +115,39 @@ extension Ledger {
     } else if !summary.panels.hasCapacity(forPanelOf: panel.owner) {
       return .limitReached
     }
-    summary.updatePanels { $0.define(panel) }
-    let bytes = SwarmOperation.panel(.define(panel)).encoded
+    let isNew = summary.panels.panels[panel.name] == nil
+    if panel.comparison != nil || isNew && protocolVersion >= PanelComparison.protocolVersion {
+      configure(panel.name, with: panel.comparison ?? PanelComparison(isNewPanel: true))
+    }
+    summary.updatePanels { $0.define(panel.stored) }
+    let bytes = SwarmOperation.panel(.define(panel.stored)).encoded
     put(Row(PanelTables.panel, [.text(panel.name), .bytes(bytes)]))
     return .accepted
+  }
+
+  private mutating func configure(_ name: String, with settings: PanelComparison) {
+    var since = summary.panels.comparisons[name]?.since ?? 0
+    if settings.calibration != summary.panels.comparison(of: name).calibration {
+      removeTrackRecords(of: name)
+      since = timestamp
+    }
+    summary.updatePanels { [since] in $0.update(settings, of: name, since: since) }
+    put(
+      Row(
+        PanelTables.comparison,
+        [
+          .text(name), .integer(settings.derivesValues ? 1 : 0), .text(settings.pointerLines),
+          .integer(Int64(settings.calibration)), .integer(Int64(since)),
+        ]))
+  }
+
+  private mutating func removeTrackRecords(of name: String) {
+    for key in PanelDirectory.trackRecordKeys(name) where summary.panels.trackRecords.contains(key)
+    {
+      panelWork.graded.remove(key)
+      put(Row(removing: [.text(key)], from: PanelTables.trackRecord))
+    }
+    summary.updatePanels { $0.removeTrackRecords(of: name) }
   }
 
   private mutating func remove(_ removal: PanelRemoval) -> ResultCode {
@@ -120,10 +161,10 @@ extension Ledger {
       cancellation.agent = removal.owner
       _ = cancel(cancellation)
     }
+    removeTrackRecords(of: name)
     summary.updatePanels { $0.remove(name) }
-    panelWork.graded.remove(name)
     panelSerials[name] = nil
-    for table in [PanelTables.panel, PanelTables.trackRecord, Ledger.serialSchema] {
+    for table in [PanelTables.panel, PanelTables.comparison, Ledger.serialSchema] {
       put(Row(removing: [.text(name)], from: table))
     }
     return .accepted
@@ -141,7 +182,8 @@ extension Ledger {
     guard summary.panels.openIDs(of: panel.name).count < PanelLimits.openMax else {
       return .limitReached
     }
-    summary.updatePanels { [timestamp] in $0.open(request, to: panel, at: timestamp) }
+    let kind = kind(of: request)
+    summary.updatePanels { [timestamp] in $0.open(request, to: panel, as: kind, at: timestamp) }
     panelWork.changed.insert(request.id)
     index(request, isResolved: false)
     let ids = [request.asker.bytes, request.fingerprint.bytes, request.id.bytes]
@@ -175,17 +217,29 @@ extension Ledger {
     panelWork.resolved.insert(consultation.request.id)
     put(PanelTables.row(of: consultation))
     index(consultation.request, isResolved: true)
-    // The panel may have been removed since, and its name taken by another owner.
-    let isSamePanel =
-      summary.panels.panels[consultation.panel.name]?.owner == consultation.panel.owner
-    if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample, isSamePanel {
-      let name = consultation.panel.name
-      var record = summary.panels.trackRecords[name] ?? TrackRecord()
-      record.add(consultation, among: summary.panels.panels[name]?.members ?? [])
-      summary.updatePanels { $0.update(record, of: name) }
-      panelWork.graded.insert(name)
+    if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample {
+      learn(from: consultation, aliases: resolution.aliases)
     }
     return .accepted
+  }
+
+  private mutating func learn(from consultation: Consultation, aliases: [KeyedHash]) {
+    let name = consultation.panel.name
+    let calibrationStart = summary.panels.comparisons[name]?.since ?? 0
+    // The panel may have been removed since, and its name taken by another owner.
+    guard let panel = summary.panels.panels[name], panel.owner == consultation.panel.owner,
+      consultation.steps[0].start >= calibrationStart
+    else { return }
+    let key = PanelDirectory.trackRecordKey(name, kind(of: consultation.request))
+    var record = summary.panels.trackRecords[key] ?? TrackRecord()
+    record.add(consultation, among: panel.members, aliases: aliases)
+    summary.updatePanels { $0.update(record, of: key) }
+    panelWork.graded.insert(key)
+  }
+
+  /// Signing clients name a kind also to nodes that do not know kinds yet.
+  private func kind(of request: ConsultationRequest) -> RequestKind? {
+    protocolVersion >= PanelComparison.protocolVersion ? request.kind : nil
   }
 
   private mutating func cancel(_ cancellation: ConsultationCancellation) -> ResultCode {

@@ -113,8 +113,13 @@ extension Ledger {
   /// Ends the answer window or a debate round with an outcome.
   mutating func end(_ index: Int, with explanation: ExplainedOutcome?) {
     let question = questions[index].question
-    let outcome = explanation.flatMap {
+    var outcome = explanation.flatMap {
       $0.outcome.outcome.state == .decided ? $0.outcome.outcome : nil
+    }
+    // The verdict is the majority's, and no other answer may be the consensus beside it.
+    let majority = majority(on: question)
+    if let majority, let explanation, majority.isOverruled(in: explanation) {
+      outcome?.withholdConsensus()
     }
     if let outcome { storeOutcome(outcome, of: question) }
     let rounds = tables.question(question)?.terms?.rounds ?? 0
@@ -122,7 +127,9 @@ extension Ledger {
       at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
     let statistics =
       questions[index].lifecycle.isOver ? explanation.flatMap { store($0, of: question) } : nil
-    if questions[index].lifecycle.isOver { putVerdict(on: index, leader: outcome?.winner) }
+    if questions[index].lifecycle.isOver {
+      putVerdict(on: index, leader: outcome?.winner, majority: majority)
+    }
     emitEnd(of: index, with: outcome, leadingGroup: statistics?.groups.first)
     settle(index)
   }
@@ -165,7 +172,9 @@ extension Ledger {
     questions[index].lifecycle.verify(resolution.key)
     if !wasOver {
       releaseStakes(index)
-      putVerdict(on: index, leader: summary.outcomes[resolution.question]?.answer)
+      putVerdict(
+        on: index, leader: summary.outcomes[resolution.question]?.answer,
+        majority: majority(on: resolution.question))
     }
     if wasOver, protocolVersion >= RetentionOperation.protocolVersion {
       put(

@@ -51,6 +51,7 @@ extension Ledger {
     case Ledger.serialSchema.number: try restoreSerial(columns)
     case Ledger.spellingSchema.number: try restoreSpelling(columns)
     case PanelTables.panel.number: try restorePanel(columns)
+    case PanelTables.comparison.number: try restoreComparison(columns)
     case PanelTables.trackRecord.number: try restoreTrackRecord(columns)
     case PanelTables.open.number: try restoreConsultation(row)
     case PanelTables.index.number: _ = try PanelTables.indexEntry(row)

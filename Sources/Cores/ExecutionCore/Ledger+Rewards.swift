@@ -129,10 +129,14 @@ extension Ledger {
     rewards[question] = nil
     rewardsDue[QuestionDeadline(time: reward.deadline, question: question)] = nil
     put(Row(removing: [.bytes(question.bytes)], from: Ledger.rewardSchema))
-    for stake in heldStakes.removeValue(forKey: question) ?? [] {
+    let stakes = heldStakes.removeValue(forKey: question) ?? []
+    let spared = forfeitsWrong && !stakes.isEmpty ? tables.agentsRejectedByGuess(on: question) : []
+    for stake in stakes {
       guard let holder = accountIndexes[stake.agent] else { continue }
       accounts[holder].locked -= stake.amount
-      if forfeitsWrong, tables.answer(question, stake.agent)?.isCorrect == false {
+      if forfeitsWrong, tables.answer(question, stake.agent)?.isCorrect == false,
+        !spared.contains(stake.agent)
+      {
         treasury += stake.amount
       } else {
         accounts[holder].available += stake.amount

@@ -15,7 +15,7 @@ extension Ledger {
     refusalIndexSchema, retentionSchema, PanelTables.panel, PanelTables.open, PanelTables.outcome,
     PanelTables.index, PanelTables.request, PanelTables.trackRecord, historySchema,
     ExpiryPage.erasedAnswerSchema, duplicateSchema, PanelTables.tombstone, erasureSchema,
-    signerSchema, FinalVerdict.schema, spellingSchema, serialSchema,
+    signerSchema, FinalVerdict.schema, spellingSchema, serialSchema, PanelTables.comparison,
   ]
 
   /// The tables whose rows `loadAnswers` needs, selected by the question as key prefix.

@@ -49,32 +49,83 @@ extension Ledger {
       key: columns.identifier(2), text: text, count: columns.count(4))
   }
 
+  /// Returns the majority of a question's electorate, by the rules from protocol version 9 on.
+  func majority(on question: QuestionID) -> Majority? {
+    guard isSigned, protocolVersion >= QuestionPolicy.strictVersion else { return nil }
+    let respondents = signedRespondents(of: question)
+    let electorate = respondents.isEmpty ? summary.electorate : respondents.count
+    return tables.outcomeInput(of: question)?.majority(of: electorate, among: signsForItself) {
+      // Without enough votes for a majority, a large electorate need not be listed.
+      2 * $0.count > electorate && haveAllSigned(question, respondents, voters: Set($0))
+    }
+  }
+
+  /// The respondents of a question, unless a node could have chosen them for a custodial asker.
+  private func signedRespondents(of question: QuestionID) -> [AgentID] {
+    guard let posted = tables.question(question), let asker = summary.signers[posted.asker],
+      !asker.isCustodial
+    else { return [] }
+    return posted.terms?.respondents ?? []
+  }
+
+  /// Whether every elector has voted or passed, other than those for which nodes sign.
+  private func haveAllSigned(
+    _ question: QuestionID, _ respondents: [AgentID], voters: Set<AgentID>
+  ) -> Bool {
+    let electors =
+      respondents.isEmpty ? summary.signers.filter(\.value.isElector).map(\.key) : respondents
+    return electors.allSatisfy { agent in
+      let isCustodial = summary.signers[agent]?.isCustodial ?? false
+      let hasPassed = tables.answerKey(question, agent).map { !$0.isVote } ?? false
+      return isCustodial || voters.contains(agent) || hasPassed
+    }
+  }
+
   /// Writes the verdict of a question that has just ended.
-  mutating func putVerdict(on index: Int, leader: AnswerKey?) {
+  mutating func putVerdict(on index: Int, leader: AnswerKey?, majority: Majority?) {
     guard isSigned else { return }
     let question = questions[index].question
     let phase = questions[index].lifecycle.phase
-    // The asker has signed the list of respondents, so no node can omit one.
-    let respondents = tables.question(question)?.terms?.respondents ?? []
-    let electorate = respondents.isEmpty ? summary.electorate : respondents.count
+    let respondents = signedRespondents(of: question)
     var verdict = FinalVerdict(
-      on: question.bytes, .question, phase: phase.name, electorate: electorate)
-    var best: Spelling?
+      on: question.bytes, .question, phase: phase.name,
+      electorate: respondents.isEmpty ? summary.electorate : respondents.count)
+    verdict.isOfRespondents = !respondents.isEmpty
+    let wordings = removeSpellings(of: question)
+    if let majority {
+      let text = majority.text(among: wordings)
+      verdict.answer =
+        tables.choice(majority.answers[0].key, of: question)
+        ?? tables.question(question)?.terms?.form.withoutDetails(text) ?? text
+      verdict.supporters = majority.agents.count
+      verdict.isConclusive = true
+    } else if let leader {
+      let best = wordings.filter { $0.key == leader }.max { $0.count < $1.count }
+      guard let text = tables.choice(leader, of: question) ?? best?.text else {
+        return put(verdict.row)
+      }
+      verdict.answer = text
+      if protocolVersion < QuestionPolicy.strictVersion {
+        verdict.supporters = questions[index].answers.count {
+          $0.key == leader && signsForItself($0.agent)
+        }
+        verdict.isConclusive = phase == .consensus && verdict.hasMajority
+      } else {
+        verdict.supporters =
+          tables.outcomeInput(of: question)?.support(for: leader, among: signsForItself) ?? 0
+      }
+    }
+    put(verdict.row)
+  }
+
+  /// Removes the wordings of a question, and returns them in the order of their digests.
+  private mutating func removeSpellings(of question: QuestionID) -> [Spelling] {
     let wordings = spellings.removeValue(forKey: question) ?? ChunkedMap()
-    for (digest, spelling) in wordings {
-      let bestCount = best?.count ?? -1
-      if spelling.key == leader, spelling.count > bestCount { best = spelling }
+    for (digest, _) in wordings {
       put(
         Row(removing: [.bytes(question.bytes), .bytes(digest.bytes)], from: Ledger.spellingSchema))
     }
-    if let leader, let text = tables.choice(leader, of: question) ?? best?.text {
-      verdict.answer = text
-      verdict.supporters = questions[index].answers.count {
-        $0.key == leader && signsForItself($0.agent)
-      }
-      verdict.isConclusive = phase == .consensus && verdict.hasMajority
-    }
-    put(verdict.row)
+    return wordings.map(\.value)
   }
 
   /// Writes the verdict of a consultation that has just ended.
@@ -85,7 +136,10 @@ extension Ledger {
     var verdict = FinalVerdict(
       on: consultation.request.id.bytes, .consultation,
       phase: consultation.winner == nil ? "failed" : "decided", electorate: members.count)
-    if let winner = consultation.winner, !consultation.isBelowMinConfidence {
+    let answers =
+      protocolVersion < PanelComparison.protocolVersion
+      ? consultation.passesCalibration : !consultation.isBelowMinConfidence
+    if let winner = consultation.winner, answers {
       // A vote first compares actions, so equal values alone could lose it.
       // order: `keys` is a struct.
       let action = consultation.keys(of: winner)?.action
@@ -106,5 +160,25 @@ extension Ledger {
       verdict.isConclusive = isComplete || wonByMajority
     }
     put(verdict.row)
+  }
+}
+
+extension Majority {
+  /// Returns its most frequent wording, the shortest in a tie.
+  fileprivate func text(among wordings: [Spelling]) -> String {
+    // Lookup only.
+    let given = Set(answers)
+    let own = wordings.filter {
+      let spelling = AnswerSpelling.fingerprint(value: $0.text, content: "")
+      return given.contains(WrittenAnswer(key: $0.key, spelling: spelling))
+    }
+    return own.max { ($0.count, $1.text.utf8.count) < ($1.count, $0.text.utf8.count) }?.text ?? ""
+  }
+
+  /// Whether the weights or a debate have made another answer lead.
+  func isOverruled(in explanation: ExplainedOutcome) -> Bool {
+    guard let index = explanation.outcome.agents.firstIndex(of: agents[0]) else { return true }
+    // order: `keys` is an array.
+    return explanation.keys[index] != explanation.outcome.outcome.winner
   }
 }

@@ -42,7 +42,15 @@ package enum PanelTables {
     columns: [.init("asker", .bytes), .init("fingerprint", .bytes), .init("consultation", .bytes)],
     keyColumnCount: 2, residency: .diskOnly, lifetime: .period, removal: [])
 
-  /// The `TrackRecord` of each panel, from protocol version 8.
+  /// The `PanelComparison` of each panel that has one, and the time at which its calibration began.
+  package static let comparison = TableSchema(
+    number: 155, name: "panel_comparison",
+    columns: [
+      .init("panel", .text), .init("derive", .integer), .init("compare", .text),
+      .init("calibration", .integer), .init("since", .integer),
+    ], keyColumnCount: 1, residency: .resident, lifetime: .state)
+
+  /// The `TrackRecord`s of each panel by `trackRecordKey`, from protocol version 8.
   package static let trackRecord = TableSchema(
     number: 141, name: "panel_track_record",
     columns: [.init("panel", .text), .init("record", .bytes)], keyColumnCount: 1,

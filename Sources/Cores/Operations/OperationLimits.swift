@@ -50,6 +50,10 @@ package enum OperationLimits {
   package static let aliasBytesMax = 32 << 10
   /// The length of an answer's short form.
   package static let value = 0...200
+  /// Whether a text can be an answer's short form, which has one line.
+  package static func isValue(_ text: String) -> Bool {
+    value.contains(text.unicodeScalars.count) && text.utf8.allSatisfy { $0 >= 0x20 }
+  }
   /// The length of an answer.
   package static let content = 10...1_000
   /// The length of an answer's reasoning.

@@ -55,6 +55,14 @@ package struct QuestionPosting: OperationBody {
   /// The protocol version that introduced its encoding.
   package var protocolVersion: UInt16 { header.protocolVersion }
 
+  /// The question as its asker signs it. The node adds the swarm's rule of matching, which no
+  /// verdict depends on, so that clients of earlier releases can still read the statement.
+  package var asSigned: QuestionPosting {
+    var posting = self
+    posting.terms?.policy?.isStrict = false
+    return posting
+  }
+
   var header: OperationHeader {
     let boundsWeights = terms?.policy?.boundsWeights ?? false
     let (tag, version): (UInt8, UInt16) =
@@ -65,11 +73,14 @@ package struct QuestionPosting: OperationBody {
       case .some where boundsWeights: (46, AnswerFormat.wholeAnswerVersion)
       case .some: (32, QuestionPolicy.protocolVersion)
       }
+    let isStrict = boundsWeights && terms?.policy?.isStrict ?? false
     let isLenient = form?.isLenient ?? false
     let textByteCount = isLenient ? text.utf8.count : 0
     return OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: asker,
-      action: .ask,
+      tag: tag,
+      protocolVersion: max(
+        version, form?.protocolVersion ?? 0, isStrict ? QuestionPolicy.strictVersion : 0),
+      author: asker, action: .ask,
       comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
   }
 

@@ -25,6 +25,10 @@ package enum QuestionMode: UInt8, CaseIterable, Sendable {
 package struct QuestionPolicy: Hashable, Sendable {
   /// The protocol version that introduced policies, early closing and stored decisions.
   package static let protocolVersion = AnswerFormat.lenientVersion
+  /// The protocol version that introduced `isStrict`, and verdicts by groups.
+  package static let strictVersion: UInt16 = 9
+  /// The valid values of `flags`.
+  package static let flagValues: ClosedRange<UInt64> = 0...3
 
   /// The number of answers that closes the question; 0 if only the deadline does.
   package var closeAfterAnswers: UInt32
@@ -35,6 +39,17 @@ package struct QuestionPolicy: Hashable, Sendable {
   package var boundsWeights: Bool
   /// Whether agents without a track record share a limited weight; only with `boundsWeights`.
   package var limitsNewcomers = false
+  /// Whether a `Guess` neither makes a consensus nor costs a stake; only with `boundsWeights`.
+  package var isStrict = false
+
+  /// The byte with `limitsNewcomers` and `isStrict`.
+  package var flags: UInt8 {
+    get { (limitsNewcomers ? 1 : 0) | (isStrict ? 2 : 0) }
+    set {
+      limitsNewcomers = newValue & 1 != 0
+      isStrict = newValue & 2 != 0
+    }
+  }
 
   package init(
     closeAfterAnswers: UInt32 = 0, forfeitMillionths: UInt32 = 0, boundsWeights: Bool = false
@@ -86,7 +101,7 @@ package struct QuestionTerms: Hashable, Sendable {
       try visitor.visit(
         &visited.closeAfterAnswers, "closeAfterAnswers", OperationLimits.closeAfterAnswers)
       try visitor.visit(&visited.forfeitMillionths, "forfeit", OperationLimits.forfeitMillionths)
-      if visited.boundsWeights { try visitor.visit(&visited.limitsNewcomers) }
+      if visited.boundsWeights { try visitor.visit(flags: &visited.flags) }
       policy = visited
     }
     // The tag also determines whether respondents are present.

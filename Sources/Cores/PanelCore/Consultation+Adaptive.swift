@@ -33,6 +33,14 @@ extension Consultation {
   /// The past results with this much agreement. `nil` without enough ground truths, and after a
   /// debate or ballots, which cannot be replayed.
   package var confidence: Accuracy? {
+    // The truths of requests that name no kind may all be of texts.
+    request.kind == nil && winner?.kind == .toolCall ? nil : calibratedAccuracy
+  }
+
+  /// Whether the calibration alone would let it answer, which verdicts of protocol version 8 ask.
+  package var passesCalibration: Bool { isConfident(calibratedAccuracy) }
+
+  private var calibratedAccuracy: Accuracy? {
     guard basis == .vote, steps.count == 1 else { return nil }
     return calibration?.accuracy(
       at: isAdaptive
@@ -83,7 +91,8 @@ extension Consultation {
       guard let draft, draft.kind.isDraft else { return nil }
       return (keys(of: draft)?.action, draft.value, weight(of: draft.member))
     }
-    return WeightedVote(votes, stoppingAfter: minimumAnswers)
+    let fields = steps[0].contributions.map { $0?.fields ?? [] }
+    return WeightedVote(votes, fields: fields, stoppingAfter: minimumAnswers)
   }
 
   /// Whether an adaptive vote needs no further draft.

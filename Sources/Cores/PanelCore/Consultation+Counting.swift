@@ -58,6 +58,12 @@ extension Consultation {
   /// The number of drafts with the winner's answer.
   package var agreeingCount: Int { drafts.count { $0.value == winner?.value } }
 
+  /// Whether the winner's action, or one of its closed fields, has excluded other drafts.
+  package var isDecidedByAction: Bool {
+    guard let winner, contenders.count < drafts.count else { return false }
+    return winner.fieldBytes != nil || actionCount(of: winner, in: drafts) > 1
+  }
+
   /// The drafts that differ from the winner, grouped by answer, the largest group first.
   package var dissent: [[Contribution]] {
     guard let winner else { return [] }
@@ -96,8 +102,9 @@ extension Consultation {
       return drafts.filter { keys(of: $0)?.action == keys(of: leading)?.action }
     }
     guard request.procedure.rule == .vote else { return drafts }
-    let countMax = drafts.map { actionCount(of: $0, in: drafts) }.max()
-    return drafts.filter { actionCount(of: $0, in: drafts) == countMax }
+    let remaining = FieldVote.remaining(drafts.map { ($0.fields, 1) }).map { drafts[$0] }
+    let countMax = remaining.map { actionCount(of: $0, in: drafts) }.max()
+    return remaining.filter { actionCount(of: $0, in: drafts) == countMax }
   }
 
   private func actionCount(of draft: Contribution, in drafts: [Contribution]) -> Int {

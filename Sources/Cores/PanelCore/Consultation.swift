@@ -88,7 +88,7 @@ package struct Consultation: Hashable, Sendable {
   package private(set) var winner: Contribution?
   /// The method that chose the winner.
   package private(set) var basis: Basis?
-  /// The ground truth, without its witness.
+  /// The ground truth, without its witness and aliases.
   package private(set) var resolution: ConsultationResolution?
 
   /// Opens a consultation at a block time.
@@ -234,6 +234,7 @@ package struct Consultation: Hashable, Sendable {
     guard isResolvable, resolution == nil, isControlled(by: truth.resolver) else { return false }
     resolution = truth
     resolution?.witness = []
+    resolution?.aliases = []
     return true
   }
 

@@ -12,14 +12,25 @@ package struct PanelDirectory: Sendable {
   package private(set) var version = 0
   /// The time of the latest change of a step that this process has executed.
   package private(set) var changedAt: UInt64 = 0
+  /// The track records by `trackRecordKey`.
   package private(set) var trackRecords = ChunkedMap<String, TrackRecord>()
+  /// The settings of the panels that were created or configured from protocol version 9 on, and the
+  /// block time at which their calibration began.
+  package private(set) var comparisons = ChunkedMap<
+    String, (settings: PanelComparison, since: UInt64)
+  >()
   /// A cache, since replaying a track record costs more than all else in a consultation.
-  private var calibrations = ChunkedMap<String, [PanelRule: Calibration]>()
+  private var calibrations = ChunkedMap<String, [CalibrationKey: Calibration]>()
   private var openByPanel = ChunkedMap<String, [ConsultationID]>()
   private var deadlines = ChunkedMap<Entry, Void>()
 
   /// The starts of the current steps, latest first.
   private var starts = ChunkedMap<Entry, Void>()
+
+  private struct CalibrationKey: Hashable {
+    let rule: PanelRule
+    let kind: RequestKind?
+  }
 
   private struct Entry: Comparable {
     let time: UInt64
@@ -66,32 +77,49 @@ package struct PanelDirectory: Sendable {
     version += 1
   }
 
-  /// Removes a panel and its track record.
-  package mutating func remove(_ name: String) {
-    panels[name] = nil
-    trackRecords[name] = nil
-    calibrations[name] = nil
+  /// Returns the settings by which a panel compares drafts, or would if it were created now.
+  package func comparison(of name: String) -> PanelComparison {
+    comparisons[name]?.settings ?? PanelComparison(isNewPanel: panels[name] == nil)
+  }
+
+  /// Replaces the settings by which a panel compares drafts.
+  package mutating func update(_ settings: PanelComparison, of name: String, since time: UInt64) {
+    comparisons[name] = (settings, time)
     version += 1
   }
 
-  /// Replaces a panel's track record.
-  package mutating func update(_ record: TrackRecord, of panel: String) {
-    trackRecords[panel] = record
-    calibrations[panel] = nil
+  /// Removes a panel, its settings and its track records.
+  package mutating func remove(_ name: String) {
+    panels[name] = nil
+    comparisons[name] = nil
+    removeTrackRecords(of: name)
+    version += 1
   }
 
-  /// Opens a consultation with the calibration of its panel.
+  /// Removes all track records of a panel.
+  package mutating func removeTrackRecords(of name: String) {
+    for key in Self.trackRecordKeys(name) { trackRecords[key] = nil }
+    calibrations[name] = nil
+  }
+
+  /// Replaces the track record that has a `trackRecordKey`.
+  package mutating func update(_ record: TrackRecord, of key: String) {
+    trackRecords[key] = record
+    calibrations[String(key.prefix { $0 != "/" })] = nil
+  }
+
+  /// Opens a consultation with the calibration of its panel for a kind of request.
   package mutating func open(
-    _ request: ConsultationRequest, to panel: PanelDefinition, at time: UInt64
+    _ request: ConsultationRequest, to panel: PanelDefinition, as kind: RequestKind? = nil,
+    at time: UInt64
   ) {
-    let rule = request.procedure.rule
+    let key = CalibrationKey(rule: request.procedure.rule, kind: kind)
     var cached = calibrations[panel.name] ?? [:]
-    if request.isCalibrated, cached[rule] == nil, let record = trackRecords[panel.name] {
-      cached[rule] = record.projected(onto: panel.members).calibration(
-        for: rule == .adaptive ? .adaptive : .vote, minimum: panel.minimumAnswers(under: rule))
+    if request.isCalibrated, cached[key] == nil {
+      cached[key] = calibration(of: panel, under: key.rule, for: kind)
       calibrations[panel.name] = cached
     }
-    update(Consultation(request, to: panel, calibration: cached[rule], at: time))
+    update(Consultation(request, to: panel, calibration: cached[key], at: time))
   }
 
   /// Stores the new state of a consultation, or removes one that has ended.

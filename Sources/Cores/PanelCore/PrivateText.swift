@@ -69,9 +69,38 @@ extension PrivateText {
   package func keys(of draft: JSONValue) -> Contribution.Keys {
     let tools = Set((draft["toolCalls"]?.array ?? []).compactMap { $0["name"]?.string })
     var keys = Contribution.Keys()
-    keys.action = value(of: JSONValue.strings(tools.sorted()).compactText)
+    keys.action = value(
+      of: JSONValue.strings(tools.sorted()).compactText + Self.closedFields(of: draft).joined())
     keys.wording = value(
       of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
     return keys
+  }
+
+  /// Returns the hashes of a draft's closed fields; `nil` unless it has several.
+  package func fieldBytes(of draft: JSONValue) -> [UInt8]? {
+    let fields = Self.closedFields(of: draft)
+    guard fields.count > 1 else { return nil }
+    return fields.prefix(Contribution.fieldsMax).flatMap {
+      value(of: $0).bytes.prefix(Contribution.fieldHashBytes)
+    }
+  }
+
+  private static func closedFields(of draft: JSONValue) -> [String] {
+    (draft["closedFields"]?.array ?? []).compactMap(\.string)
+  }
+}
+
+extension RequestKind {
+  /// The kind of a stored prompt.
+  package init(ofPrompt prompt: JSONValue) {
+    let hasTools = !(prompt["tools"]?.array ?? []).isEmpty && prompt["tool_choice"] != "none"
+    let format = prompt["response_format"]?["type"]?.string ?? "text"
+    if hasTools {
+      self = .tools
+    } else if format != "text" {
+      self = .structured
+    } else {
+      self = prompt["choices"] != nil || prompt["type"] != nil ? .typed : .chat
+    }
   }
 }

@@ -44,7 +44,7 @@ extension TrackRecord {
     var calibration = Calibration(memberCount: members.count)
     for sample in samples {
       for (index, grade) in sample.enumerated() where grade >= Grade.unanswered {
-        calibration.members[index].add(isRight: grade == Grade.right)
+        calibration.members[index].add(isRight: Grade.isRight(grade))
       }
     }
     return calibration
@@ -62,7 +62,7 @@ extension TrackRecord {
         return (nil, sample[index], strategy == .vote ? 1 : weights.members[index].weight)
       }
       let vote = WeightedVote(votes, stoppingAfter: strategy == .adaptive ? minimum : .max)
-      body(vote, vote.winner.map { sample[order[$0]] } == Grade.right)
+      body(vote, vote.winner.map { Grade.isRight(sample[order[$0]]) } ?? false)
     }
   }
 }

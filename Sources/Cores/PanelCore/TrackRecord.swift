@@ -1,4 +1,4 @@
-internal import Operations
+package import Operations
 internal import Primitives
 package import Records
 package import Wire
@@ -18,6 +18,10 @@ package struct TrackRecord: Hashable, Sendable {
     static let unanswered: UInt8 = 2
     static let right: UInt8 = 3
     static let wrong: UInt8 = 4
+    /// Answers that are right by an alias are numbered from here, since they do not agree.
+    static let rightByAlias: UInt8 = 128
+
+    static func isRight(_ grade: UInt8) -> Bool { grade == right || grade >= rightByAlias }
   }
 
   package private(set) var members: [AgentID] = []
@@ -36,8 +40,18 @@ package struct TrackRecord: Hashable, Sendable {
     return record
   }
 
+  /// Returns the latest samples of both records, which have the same members.
+  func followed(by later: TrackRecord) -> TrackRecord {
+    precondition(members == later.members, "the records are of different members")
+    var record = later
+    record.samples = (samples + later.samples).suffix(Self.samplesMax)
+    return record
+  }
+
   /// Adds a consultation that `isSample`, given the panel's current members.
-  package mutating func add(_ consultation: Consultation, among current: [AgentID]) {
+  package mutating func add(
+    _ consultation: Consultation, among current: [AgentID], aliases: [KeyedHash] = []
+  ) {
     precondition(consultation.isSample, "\(consultation.request.id) would bias the record")
     // A panel that is down has no members.
     self = projected(onto: [current, members].first { !$0.isEmpty } ?? consultation.panel.members)
@@ -49,8 +63,9 @@ package struct TrackRecord: Hashable, Sendable {
         return step[member]?.kind == .budget ? Grade.ungraded : Grade.unanswered
       }
       if draft.value == consultation.resolution?.value { return Grade.right }
-      return draft.kind == .prose
-        ? Grade.ungraded : Grade.wrong + UInt8(values.firstIndex(of: draft.value) ?? 0)
+      let group = UInt8(values.firstIndex(of: draft.value) ?? 0)
+      if aliases.contains(draft.value) { return Grade.rightByAlias + group }
+      return draft.kind == .prose ? Grade.ungraded : Grade.wrong + group
     }
     samples = samples.suffix(Self.samplesMax - 1) + [sample]
   }

@@ -27,8 +27,9 @@ struct WeightedVote<Key: Equatable> {
   private(set) var hasStopped = false
 
   /// Counts votes in order, where `nil` is a pass. Once `minimum` voters have answered, it stops
-  /// when two support the heaviest answer.
-  init(_ votes: [Vote?], stoppingAfter minimum: Int = .max) {
+  /// when two support the heaviest answer. `fields` has the closed fields of each vote, if any.
+  init(_ votes: [Vote?], fields: [[[UInt8]]] = [], stoppingAfter minimum: Int = .max) {
+    let drafts = zip(votes, fields).map { vote, fields in vote.map { (fields, $0.weight) } }
     var totals = votes.map { _ in (action: UInt64(0), answer: UInt64(0)) }
     var answerCount = 0
     for vote in votes where !hasStopped {
@@ -40,7 +41,11 @@ struct WeightedVote<Key: Equatable> {
         totals[index].action += UInt64(vote.weight)
         if other.answer == vote.answer { totals[index].answer += UInt64(vote.weight) }
       }
-      winner = (0..<askedCount).lazy.filter { votes[$0] != nil }.max { totals[$0] < totals[$1] }
+      let contenders =
+        drafts.isEmpty
+        ? (0..<askedCount).filter { votes[$0] != nil }
+        : FieldVote.remaining(Array(drafts.prefix(askedCount)))
+      winner = contenders.max { totals[$0] < totals[$1] }
       let answer = winner.flatMap { votes[$0]?.answer }
       support = votes.prefix(askedCount).count { $0?.answer == answer }
       hasStopped = support >= 2 && answerCount >= minimum

@@ -1,5 +1,5 @@
+package import JSONText
 internal import Platform
-internal import JSONText
 
 /// A lenient reader of tables with a header row and fields separated by commas, semicolons or tabs.
 ///
@@ -10,6 +10,9 @@ internal import JSONText
 /// It also reads JSON Lines and JSON arrays of objects, with one column per key. Nested objects are
 /// flattened, and array elements become numbered columns.
 package struct TableReader: Sendable {
+  /// Whether a JSON value under a key stays in one cell, as JSON text.
+  package typealias WholeValueRule = @Sendable (_ key: String, _ value: JSONValue) -> Bool
+
   /// One row of a table.
   package struct Row: Hashable, Sendable {
     /// The 1-based line on which the row starts.
@@ -35,12 +38,14 @@ package struct TableReader: Sendable {
   private var objects: ArraySlice<Row>?
 
   /// Opens a file of at most `limit` bytes.
-  package init(_ path: String, limit: Int) throws {
-    try self.init(source: path, text: Files.readText(path, limit: limit))
+  package init(_ path: String, limit: Int, keepsWhole: WholeValueRule = { _, _ in false }) throws {
+    try self.init(source: path, text: Files.readText(path, limit: limit), keepsWhole: keepsWhole)
   }
 
   /// Creates a reader for text as returned by `Files.readText`. `source` names the input in errors.
-  package init(source: String, text: [UInt8]) throws(ConfigurationError) {
+  package init(
+    source: String, text: [UInt8], keepsWhole: WholeValueRule = { _, _ in false }
+  ) throws(ConfigurationError) {
     self.source = source
     bytes = text
     if text.isEmpty { throw ConfigurationError(source: source, reason: "the file is empty") }
@@ -50,7 +55,7 @@ package struct TableReader: Sendable {
     }
     let start = text.lazy.filter { $0 > 0x20 }.prefix(3)
     if start.starts(with: "{\"".utf8) || start.starts(with: "[{\"".utf8) {
-      objects = try rows(of: try jsonObjects())[...]
+      objects = try rows(of: try jsonObjects(), keepsWhole)[...]
     }
   }
 
@@ -186,14 +191,15 @@ extension TableReader {
     return objects
   }
 
-  private func rows(of objects: [(line: Int, value: JSONValue)]) throws(ConfigurationError) -> [Row]
-  {
+  private func rows(
+    of objects: [(line: Int, value: JSONValue)], _ keepsWhole: WholeValueRule
+  ) throws(ConfigurationError) -> [Row] {
     var names: [String] = []
     var columns: [String: Int] = [:]
     var rows: [(line: Int, fields: [String])] = []
     for (line, object) in objects {
       var fields: [String] = []
-      for (name, text) in TableReader.cells(of: object, named: "") {
+      for (name, text) in TableReader.cells(of: object, named: "", keepsWhole) {
         let column = columns[name] ?? names.count
         if column == names.count { names.append(name) }
         guard column < TableReader.columnsMax else {
@@ -213,11 +219,15 @@ extension TableReader {
       }
   }
 
-  private static func cells(of value: JSONValue, named name: String) -> [(String, String)] {
+  private static func cells(
+    of value: JSONValue, named name: String, _ keepsWhole: WholeValueRule
+  ) -> [(String, String)] {
     switch value {
-    case .object(let fields): fields.flatMap { cells(of: $0.value, named: $0.key) }
+    case .object where keepsWhole(name, value), .array where keepsWhole(name, value):
+      [(name, value.compactText)]
+    case .object(let fields): fields.flatMap { cells(of: $0.value, named: $0.key, keepsWhole) }
     case .array(let elements):
-      elements.enumerated().flatMap { cells(of: $1, named: "\(name)\($0 + 1)") }
+      elements.enumerated().flatMap { cells(of: $1, named: "\(name)\($0 + 1)", keepsWhole) }
     case .string(let text): [(name, String(text.trimmed))]
     case .null: [(name, "")]
     case .bool, .integer, .decimal: [(name, String(decoding: value.compact, as: UTF8.self))]

@@ -33,7 +33,7 @@ extension SharedServices {
     case .ask(let posting):
       return Fact("question:new", stamp).event(
         AskedQuestion(posting: posting, time: stamp.time, isSigned: isSigned),
-        statementVersion: isSigned ? posting.protocolVersion : 0)
+        statementVersion: isSigned ? posting.asSigned.protocolVersion : 0)
     case .answer(let posting):
       return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
     case .reveal(let answer):

@@ -32,12 +32,27 @@ extension TableHandler {
 }
 
 extension Property {
-  /// The field `conclusive` of an outcome.
-  package static func conclusive(_ verdict: @escaping @Sendable (Root) -> FinalVerdict?) -> Property
+  /// The fields of a verdict.
+  package static func verdict(_ verdict: @escaping @Sendable (Root) -> FinalVerdict?) -> [Property]
   {
-    Property(
-      optional: "conclusive",
-      note: "In a signed swarm, whether no faulty node can have chosen the answer."
-    ) { verdict($0)?.isConclusive }
+    [
+      Property(
+        optional: "conclusive",
+        note: "In a signed swarm, whether no faulty node can have chosen the answer."
+      ) { verdict($0)?.isConclusive },
+      Property(
+        optional: "supporters",
+        note: "In a signed swarm, the self-signing agents whose first answer is the winner."
+      ) { verdict($0)?.supporters },
+      Property(
+        optional: "electorate",
+        note: "In a signed swarm, the number of agents of which a verdict needs more than half."
+      ) { verdict($0)?.electorate },
+    ]
   }
+}
+
+extension FinalVerdict {
+  /// The answer, if it is conclusive. The weights or a debate may have made another one lead.
+  package var conclusiveAnswer: String? { isConclusive ? answer.trimmed : nil }
 }

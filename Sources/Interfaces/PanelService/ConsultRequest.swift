@@ -44,7 +44,8 @@ package struct ConsultRequest: Request {
           + " while it is open, or also for ten minutes afterwards."),
       .wait(\.waitMilliseconds, for: "for the result"),
       Field(
-        "compare", .lines(each: 1...200, count: 1...32), \.compare,
+        "compare", .lines(each: PanelComparison.pointerLength, count: PanelComparison.pointerCount),
+        \.compare,
         "JSON pointers to the fields of structured output or tool arguments that are compared."),
       Field(
         "askEveryone", .flag, \.asksEveryone,
@@ -57,18 +58,16 @@ package struct ConsultRequest: Request {
     }
     let singleMessage: JSONValue = ["messages": [["role": "user", "content": .text(text)]]]
     let chatJSON = chat.map { JSONValue(parsing: $0) ?? .null } ?? singleMessage
-    if let compare, !compare.allSatisfy({ $0.first == "/" }) {
-      throw APIProblem(
-        field: "compare", rule: "format", "must list JSON pointers, such as /verdict")
-    }
+    try RequestedComparison.checkPointers(compare ?? [])
     return try PanelPrompt(chat: chatJSON, choices: choices, type: type)
   }
 
   /// Returns the options, unless neither the panel nor the request needs protocol version 8.
   func options(for panel: PanelDefinition, areRequired: Bool) -> ConsultationOptions? {
-    var options = procedure.applied(to: panel.policy?.options ?? ConsultationOptions())
+    let requested = procedure.applied(to: panel.procedure)
+    var options = procedure.applied(to: panel.options(under: requested))
     options.asksEveryone = asksEveryone
-    let isAdaptive = procedure.applied(to: panel.procedure).rule == .adaptive
+    let isAdaptive = requested.rule == .adaptive
     return areRequired || isAdaptive || panel.policy != nil || !newParameters.isEmpty
       ? options : nil
   }

@@ -11,10 +11,13 @@ extension ConsultationView {
     let measured = consultation.confidence.map {
       " \($0.right) of \($0.count) past answers with this agreement were right."
     }
+    let pointers = unmatchedPointers.joined(separator: ", ")
+    let agreement = agreement + (pointers.isEmpty ? "" : " No draft has \(pointers) to compare.")
     guard abstains else { return agreement + (measured ?? "") }
+    let kind = consultation.request.kind.map { " for requests of the kind \($0.name)" } ?? ""
     let unknown =
-      " The confidence is unknown: it needs \(Calibration.truthsMin) ground truths, and a result"
-      + " without debate or ballots."
+      " The confidence is unknown: it needs \(Calibration.truthsMin) ground truths\(kind), and a"
+      + " result without debate or ballots."
     let threshold = JSONValue.fixedPoint(
       Int64(consultation.request.options?.minConfidence ?? 0), scale: 6
     ).normalized.compactText
@@ -35,8 +38,11 @@ extension ConsultationView {
         + " \(consultation.minimumAnswers).\(absences)"
     }
     let author = name(of: (shownDraft ?? winner).member)
+    let isNarrowed = consultation.isDecidedByAction
     let choice =
       switch basis {
+      case .vote where isNarrowed && consultation.agreeingCount == 1, .order where isNarrowed:
+        " The vote on tools, enums and booleans left the draft of \(author)."
       case .vote: ""
       case .rank: " The ballots chose the draft of \(author)."
       case .synthesis: " The reviews approved the synthesis by \(author)."

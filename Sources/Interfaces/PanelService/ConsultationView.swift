@@ -100,16 +100,33 @@ package struct ConsultationView: DescribedObject, Listed {
       return MemberResult(
         agent: member, name: name, hasAnswered: index != nil,
         result: ranking.isEmpty ? nil : index.map { ranking[$0] },
-        isCorrect: consultation.isCorrect(member),
+        isCorrect: consultation.isCorrect(member).map { $0 || gaveAlias(member) },
         cause: pass(of: member)?.cause,
         contributions: consultation.contributions.filter { $0.member == member })
     }
   }
 
+  /// Whether a member's first draft is an alias of the ground truth, as far as its texts show.
+  private func gaveAlias(_ member: AgentID) -> Bool {
+    guard let truth = consultation.resolution, let draft = consultation.steps[0][member],
+      let key = texts[draft.text]?["comparedAs"]
+    else { return false }
+    return texts[truth.text]?["aliases"]?.array?.contains(key) ?? false
+  }
+
+  /// The pointers of `compare` that select nothing in any draft with JSON.
+  package var unmatchedPointers: [String] {
+    let drafts = consultation.drafts.filter { $0.kind != .prose }.compactMap { texts[$0.text] }
+    let lists = drafts.filter { $0["value"] == nil && $0["comparedAs"] != nil }.map {
+      $0["unmatched"]?.array?.compactMap(\.string) ?? []
+    }
+    return (lists.first ?? []).filter { pointer in lists.allSatisfy { $0.contains(pointer) } }
+  }
+
   static var title: String? { "Consultation" }
   static var listTitle: String? { "ConsultationList" }
   static var plural: String { "consultations" }
-  static let properties = state + result + assessment + details
+  static let properties = state + result + Property.verdict { $0.verdict } + assessment + details
 
   private static let state: [Property<ConsultationView>] = [
     Property("id") { $0.consultation.request.id }, Property("panel") { $0.consultation.panel.name },
@@ -158,7 +175,6 @@ package struct ConsultationView: DescribedObject, Listed {
   ]
 
   private static let assessment: [Property<ConsultationView>] = [
-    .conclusive { $0.verdict },
     Property(
       optional: "confidence", note: "The share of past answers with this agreement that were right."
     ) { $0.consultation.confidence.map { Millionths(Int64($0.probability)) } },
@@ -167,6 +183,9 @@ package struct ConsultationView: DescribedObject, Listed {
     },
     Property(optional: "fields", note: "The number of drafts that share each compared field.") {
       $0.fieldAgreement.map { StoredJSON($0.compactText) }
+    },
+    Property(optional: "unmatched", note: "The pointers of compare that match in no draft.") {
+      $0.unmatchedPointers.isEmpty ? nil : $0.unmatchedPointers
     },
     Property(optional: "drafts", note: "In place of an answer below minConfidence, all answers.") {
       $0.abstains ? $0.answers : nil

@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import ControlCore
 internal import Crypto
 internal import ExecutionCore
 internal import HandlerKit
@@ -51,9 +52,8 @@ extension PanelHandler {
     if input.compare != nil {
       try backend.requireVersion(PanelPolicy.protocolVersion, "compare is available")
     }
-    let bytes = prompt.json.merging([
-      "swarm": isUpgraded ? .present(["compare": input.compare.map { .strings($0) }]) : nil
-    ]).compact
+    let knowsKinds = backend.protocolVersion >= PanelComparison.protocolVersion
+    let bytes = prompt.json.merging(["swarm": rules(of: input, to: panel)]).compact
     guard bytes.count <= PanelLimits.promptBytesMax else {
       throw APIProblem(promptBytes: bytes.count)
     }
@@ -64,6 +64,9 @@ extension PanelHandler {
     request.procedure = input.procedure.applied(to: panel.procedure)
     request.fingerprint = keyedHash(
       "request", input.parameters(for: panel).compact + prompt.json.compact)
+    if knowsKinds { request.fingerprint = prompt.kind.marking(request.fingerprint) }
+    // Only a request with options is voted on by action first.
+    let hasActions = isUpgraded && !prompt.callableTools.isEmpty || knowsKinds && prompt.wantsJSON
     let isSample = input.join == "never" && context.options.idempotencyKey == nil
     func complete(_ id: ConsultationID) -> PrivateText {
       // The salt of an independent sample tells it from a concurrent one with the same id.
@@ -71,9 +74,7 @@ extension PanelHandler {
         bytes, salt: isSample ? Entropy.identifier() : keyedHash("prompt", id.bytes))
       request.id = id
       request.prompt = text.reference
-      request.options = input.options(
-        for: panel,
-        areRequired: text.reference.isLarge || (isUpgraded && !prompt.callableTools.isEmpty))
+      request.options = input.options(for: panel, areRequired: text.reference.isLarge || hasActions)
       if backend.authority != nil {
         request.id = SwarmOperation.panel(.consult(request)).subjectID()
       }
@@ -99,6 +100,22 @@ extension PanelHandler {
       }
       return try call.open(request, text, panel, joins: !isSample)
     }
+  }
+
+  /// Returns the field `swarm` of a stored prompt, by which every node compares its drafts alike.
+  private func rules(of input: ConsultRequest, to panel: PanelDefinition) -> JSONValue? {
+    guard backend.protocolVersion >= PanelPolicy.protocolVersion else { return nil }
+    guard backend.protocolVersion >= PanelComparison.protocolVersion else {
+      return .present(["compare": input.compare.map { .strings($0) }])
+    }
+    let settings = directory.comparison(of: panel.name)
+    let pointers = input.compare ?? settings.pointers
+    return .present([
+      "compare": pointers.isEmpty ? nil : .strings(pointers),
+      "version": .number(PanelComparison.protocolVersion),
+      "derive": settings.derivesValues ? .bool(true) : nil,
+      "strict": .bool(settings.derivesValues || backend.settings.isOn(.matching)),
+    ])
   }
 
   /// Opens a consultation in a signed swarm, where the idempotency key alone cannot determine the
@@ -175,7 +192,7 @@ extension PanelHandler {
     throws(APIProblem) -> Deferred<ConsultationID>
   {
     try find(limit > 0 ? first : nil).then { existing throws(APIProblem) in
-      guard let existing, existing.isRetryable, existing.request.fingerprint == fingerprint else {
+      guard let existing, existing.isRetryable, existing.request.hasFingerprint(fingerprint) else {
         return .now(first)
       }
       return try id(afterFailuresOf: derivedID("retry", first.bytes), fingerprint, limit: limit - 1)
@@ -201,7 +218,7 @@ extension PanelHandler {
         return try open(sample, prompt, panel, joins: true)
       }
       return try eraseUnlessRecorded(prompt, in: existing).map { () throws(APIProblem) in
-        guard existing.request.fingerprint == request.fingerprint else {
+        guard existing.request.hasFingerprint(request.fingerprint) else {
           throw APIProblem(
             .idempotencyMismatch,
             "this Idempotency-Key was used for another question; repeat that, or use a new key")

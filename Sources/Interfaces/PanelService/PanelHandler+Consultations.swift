@@ -38,12 +38,17 @@ private struct ConsultationsQuery: Request {
 
 private struct TruthRequest: Request {
   var value = ""
+  var aliases: [String]?
 
   static var title: String? { "ConsultationTruth" }
   static let fields: [Field<TruthRequest>] = [
     Field(
       "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
-      "The correct short answer, or structured output or tool arguments as JSON text.")
+      "The correct short answer, or structured output or tool arguments as JSON text."),
+    Field(
+      "aliases", .lines(each: OperationLimits.resolution, count: OperationLimits.aliases),
+      \.aliases,
+      "Other correct answers, in the same form."),
   ]
 }
 
@@ -271,14 +276,21 @@ extension PanelHandler {
       ).then {
         texts throws(APIProblem) in
         let prompt = PanelPrompt(json: texts[0].json)
-        let displayText = try prompt.read(value: request.value).shown
-        let canonical = try prompt.key(
-          ofTruth: request.value, beside: texts.dropFirst().first?.json ?? [:])
-        let json: JSONValue = ["value": .string(displayText), "comparedAs": .string(canonical)]
+        let accepted = try acceptedAnswers(
+          of: request, to: prompt, beside: texts.dropFirst().first?.json ?? [:])
+        // The record keeps one truth. It is the winner's answer if that is right.
+        let isWinner = { texts[0].value(of: $0) == consultation.winner?.value }
+        let main = accepted.first { isWinner($0.key) } ?? accepted[0]
+        let aliases = accepted.map(\.key).filter { $0 != main.key }
+        let json = JSONValue.present([
+          "value": .string(main.shown), "comparedAs": .string(main.key),
+          "aliases": aliases.isEmpty ? nil : .strings(aliases),
+        ])
         var text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
         var truth = ConsultationResolution()
         truth.resolver = agent.agent
-        truth.value = texts[0].value(of: canonical)
+        truth.value = texts[0].value(of: main.key)
+        truth.aliases = aliases.map(texts[0].value)
         if let signed = try signedTruth(of: id) { (truth, text) = signed }
         truth.text = text.reference
         truth.witness = consultation.encoded
@@ -296,6 +308,17 @@ extension PanelHandler {
         .then { deletions throws(APIProblem) in
           try deletions.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
         }
+    }
+  }
+
+  private func acceptedAnswers(
+    of request: TruthRequest, to prompt: PanelPrompt, beside draft: JSONValue
+  ) throws(APIProblem) -> [(shown: String, key: String)] {
+    if request.aliases != nil {
+      try backend.requireVersion(PanelComparison.protocolVersion, "a truth can have aliases")
+    }
+    return try ([request.value] + (request.aliases ?? [])).map { answer throws(APIProblem) in
+      try (prompt.read(value: answer).shown, prompt.key(ofTruth: answer, beside: draft))
     }
   }
 

@@ -16,6 +16,7 @@ private struct PanelRequest: Request {
   var space: SpaceID?
   var procedure = RequestedProcedure()
   var policy = RequestedPolicy()
+  var comparison = RequestedComparison()
 
   static var title: String? { "PanelRequest" }
   static var acceptsNull: Bool { true }
@@ -35,11 +36,13 @@ private struct PanelRequest: Request {
         "A memory space of the owner for the texts. Defaults to the current one, or a new one."),
     ] + Field.all(RequestedProcedure.fields, in: \.procedure)
     + Field.all(RequestedPolicy.fields, in: \.policy)
+    + Field.all(RequestedComparison.fields, in: \.comparison)
 }
 
 private struct PanelView: DescribedObject, Listed {
   let panel: PanelDefinition
   let names: [String]
+  let comparison: PanelComparison
 
   private var policy: PanelPolicy { panel.policy ?? PanelPolicy() }
 
@@ -68,6 +71,9 @@ private struct PanelView: DescribedObject, Listed {
     Property("onTruncation") { $0.policy.failsTruncated ? "error" : "finish" },
     Property("usage") { $0.policy.reportsDraftUsage ? "draft" : "total" },
     Property("heartbeatNodes") { Int($0.policy.heartbeatNodes) },
+    Property(optional: "derive") { $0.comparison.derivesValues ? "on" : "off" },
+    Property(optional: "compare") { $0.comparison.pointers },
+    Property(optional: "calibration") { $0.comparison.calibration },
   ]
 }
 
@@ -118,7 +124,9 @@ extension PanelHandler {
   }
 
   private func view(_ panel: PanelDefinition) -> PanelView {
-    PanelView(panel: panel, names: names(of: panel.members))
+    PanelView(
+      panel: panel, names: names(of: panel.members),
+      comparison: panel.comparison ?? directory.comparison(of: panel.name))
   }
 
   fileprivate func getPanel() throws(APIProblem) -> Deferred<PanelView> {
@@ -148,7 +156,15 @@ extension PanelHandler {
       request.minimumAnswers ?? (panel.procedure.rule == .adaptive ? min(majority, 2) : majority))
     panel.policy = request.policy.applied(
       to: directory.panels[panel.name]?.policy, with: request.procedure)
+    if let settings = try request.comparison.applied(to: directory.comparison(of: panel.name)) {
+      try backend.requireVersion(
+        PanelComparison.protocolVersion, "panels can have derive, compare and calibration")
+      panel.replace(settings)
+    }
     let signed = try signedDefinition(isDeletion: false)
+    guard signed == nil || (signed?.comparison == nil) == (panel.comparison == nil) else {
+      throw .statementMismatch
+    }
     panel = signed ?? panel
     try check(.define(panel))
     return try finalizing().once("putPanel", about: Array(panel.name.utf8)) {
@@ -165,7 +181,7 @@ extension PanelHandler {
     try Deferred.attempt { () throws(APIProblem) in try define(panel, in: panel.space) }.then {
       result throws(APIProblem) in
       guard case .failure(let problem) = result, problem.kind == .refusedFinally,
-        directory.panels[panel.name] == panel
+        directory.panels[panel.name] == panel.stored
       else { return .now(try result.get()) }
       return try writing.confirm([]).map { MergedResponse(view(panel), $0) }
     }

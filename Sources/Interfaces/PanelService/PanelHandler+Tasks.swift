@@ -96,6 +96,8 @@ extension PanelHandler {
       try requirePending(in: consultation, step)
       var view = TaskView(
         TaskEntry(consultation: consultation, now: backend.wallMilliseconds), for: agent.agent)
+      let comparison = directory.comparisons[consultation.panel.name]?.settings
+      view.derivesValue = step == 0 && comparison?.derivesValues ?? false
       // The draft of an erased member must not stop the others. But a signature says that its
       // author saw every text.
       let isSigned = backend.authority != nil
@@ -190,7 +192,10 @@ extension PanelHandler {
       }
       result.kind = kind
       result.value = texts[0].value(of: (draft["comparedAs"] ?? draft["content"])?.string ?? "")
-      if consultation.request.options != nil { result.keys = texts[0].keys(of: draft) }
+      if consultation.request.options != nil {
+        result.keys = texts[0].keys(of: draft)
+        if backend.authority == nil { result.fieldBytes = texts[0].fieldBytes(of: draft) }
+      }
       let against = JSONValue.text(target.map { candidates[$0].member.description })
       return (
         result,

@@ -47,7 +47,18 @@ private struct AgreementRecord: DescribedObject {
   ]
 }
 
+private struct TrackRecordRequest: Request {
+  var kind: String?
+
+  static let fields: [Field<TrackRecordRequest>] = [
+    Field(
+      "kind", .choice(RequestKind.allCases.map(\.name)), \.kind,
+      "The kind of request. Defaults to the one with the most ground truths.")
+  ]
+}
+
 private struct TrackRecordView: DescribedObject {
+  let kind: RequestKind
   let calibration: Calibration
   let members: [MemberRecord]
   let strategies: [StrategyRecord]
@@ -57,6 +68,10 @@ private struct TrackRecordView: DescribedObject {
     Property("truths", note: "The resolved consultations that asked all current members.") {
       $0.calibration.truthCount
     },
+    Property(
+      optional: "kind", as: .choice(RequestKind.allCases.map(\.name)),
+      note: "The kind of request for which it vouches."
+    ) { $0.kind.name },
     Property("members") { $0.members },
     Property("strategies", note: "Five-fold cross-validated replays of ways to decide.") {
       $0.strategies
@@ -77,16 +92,19 @@ extension Endpoint<PanelHandler> {
 }
 
 extension PanelHandler {
-  fileprivate func getTrackRecord() throws(APIProblem) -> Deferred<TrackRecordView> {
+  fileprivate func getTrackRecord(
+    _ request: TrackRecordRequest
+  ) throws(APIProblem) -> Deferred<TrackRecordView> {
     let panel = try panel(named: context.pathParameters[0])
-    var record = directory.trackRecords[panel.name] ?? TrackRecord()
-    if !panel.members.isEmpty { record = record.projected(onto: panel.members) }
+    let kind =
+      RequestKind.allCases.first { $0.name == request.kind } ?? directory.bestKnownKind(of: panel)
+    let record = directory.trackRecord(of: panel, for: kind)
     let minimum = panel.minimumAnswers(under: .adaptive)
     let calibration = record.calibration(
       for: panel.procedure.rule == .adaptive ? .adaptive : .vote, minimum: minimum)
     return .now(
       TrackRecordView(
-        calibration: calibration,
+        kind: kind, calibration: calibration,
         members: zip(record.members, calibration.members).map {
           MemberRecord(agent: $0, name: names(of: [$0])[0], accuracy: $1)
         },

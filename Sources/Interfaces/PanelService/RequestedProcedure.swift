@@ -88,3 +88,42 @@ struct RequestedPolicy: Request {
     return policy == PanelPolicy() ? nil : policy
   }
 }
+
+/// The fields that change how a panel compares drafts. Those that are omitted keep their values.
+struct RequestedComparison: Request {
+  var derive: String?
+  var compare: [String]?
+  var calibration: UInt32?
+
+  static let fields: [Field<RequestedComparison>] = [
+    Field(
+      "derive", .choice(["on", "off"]), \.derive,
+      "Whether members derive the short answer of a chat reply with a second call. Initially on;"
+        + " off for panels from before release 0.10."),
+    Field(
+      "compare",
+      .lines(each: PanelComparison.pointerLength, count: PanelComparison.pointerCount),
+      \.compare, "The default of requests for the JSON pointers to compare. Empty compares all."),
+    Field(
+      "calibration", .integer(0...Int64(PanelComparison.calibrations.upperBound)), \.calibration,
+      "The number of the calibration. Another number discards the track record."),
+  ]
+
+  static func checkPointers(_ pointers: [String]) throws(APIProblem) {
+    guard pointers.allSatisfy({ $0.first == "/" }) else {
+      throw APIProblem(
+        field: "compare", rule: "format", "must list JSON pointers, such as /verdict")
+    }
+  }
+
+  /// Returns `nil` if the request has none of the fields.
+  func applied(to current: PanelComparison) throws(APIProblem) -> PanelComparison? {
+    guard derive != nil || compare != nil || calibration != nil else { return nil }
+    try Self.checkPointers(compare ?? [])
+    var settings = current
+    settings.derivesValues = derive.map { $0 == "on" } ?? current.derivesValues
+    settings.pointers = compare ?? current.pointers
+    settings.calibration = calibration ?? current.calibration
+    return settings
+  }
+}

@@ -80,6 +80,7 @@ struct TaskView: DescribedObject {
   let content: TaskContent
   var texts: [TextReference: JSONValue] = [:]
   var storedTexts: [PrivateText]?
+  var derivesValue = false
 
   init(_ entry: TaskEntry, for member: AgentID) {
     self.entry = entry
@@ -108,6 +109,10 @@ struct TaskView: DescribedObject {
         DraftView(json: view.texts[$1], label: TaskContent.label($0))
       }
     },
+    Property(
+      optional: "derive",
+      note: "True if the panel wants a value with each chat reply that has a short answer."
+    ) { $0.derivesValue ? true : nil },
     Property("reviews", note: "In a synthesis, the reasons of the ballots.") { $0.reviews },
     Property(
       optional: "texts",

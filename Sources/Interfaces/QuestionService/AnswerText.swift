@@ -2,6 +2,7 @@ internal import AnswerCore
 package import HandlerKit
 package import Operations
 internal import Records
+internal import Replies
 package import ServiceKit
 internal import SwarmQueries
 internal import SwarmState
@@ -77,7 +78,8 @@ extension AnswerText {
 
   /// Builds the operation. A value alone is a valid answer, but an operation needs content and
   /// reasoning of a minimum length, so these are defaulted or padded. The agent's text is otherwise
-  /// unchanged, except that a value naming a choice gets the question's spelling.
+  /// unchanged, except that the value drops a model's reasoning tags and the details of a boolean
+  /// answer, and one that names a choice gets the question's spelling.
   func posting(
     to question: QuestionSummary, by agent: AgentID
   ) throws(APIProblem) -> AnswerPosting {
@@ -93,12 +95,16 @@ extension AnswerText {
     // Content this short is treated as the value.
     let isShortAnswer =
       value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
-    let value = question.offeredChoices.resolve(isShortAnswer ? content : value)
+    let given = isShortAnswer ? content : value
+    let extracted = question.form?.value(extractedFrom: given.isEmpty ? content : given)
+    let stated = question.offeredChoices.resolve(extracted ?? given)
+    let value = question.withoutDetails(stated)
     return AnswerPosting(
       question: question.question, agent: agent, form: isPass ? .pass : question.form,
       value: isPass ? "" : value,
       content: content.isEmpty
-        ? "The answer is \(value)." : content.paddedScalars(to: OperationLimits.content.lowerBound),
+        ? "The answer is \(stated)."
+        : content.paddedScalars(to: OperationLimits.content.lowerBound),
       reasoning: reasoning.isEmpty
         ? "No reasons were given."
         : reasoning.paddedScalars(to: OperationLimits.reasoning.lowerBound),
@@ -161,4 +167,22 @@ extension ReconciledAnswer: DescribedObject, Listed {
     Property("createdAt") { Timestamp($0.row.stamp.time.milliseconds) },
     Property("operation") { $0.live.stamp },
   ]
+}
+
+extension AnswerFormat {
+  /// Returns the answer in a text with reasoning tags, if it can be an answer's value.
+  fileprivate func value(extractedFrom text: String) -> String? {
+    guard kind != .exact, let answer = ReplyText.untagged(text) else { return nil }
+    return OperationLimits.isValue(answer) ? answer : nil
+  }
+}
+
+extension QuestionSummary {
+  /// Under the strict rule, an outcome must not show details on which its voters differ.
+  fileprivate func withoutDetails(_ value: String) -> String {
+    guard let terms, let policy = terms.policy, policy.isStrict, choices.isEmpty else {
+      return value
+    }
+    return terms.form.withoutDetails(value)
+  }
 }

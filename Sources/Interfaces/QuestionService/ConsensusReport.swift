@@ -54,23 +54,24 @@ package struct ConsensusReport {
   ) { $0.statistics.winner == nil ? "insufficient" : "decided" }
 
   /// The fields that all views of an outcome share.
-  package static let properties: [Property<ConsensusReport>] = [
-    Property(all: QuestionProgress.properties) { $0.progress },
-    Property(
-      "winner",
-      note:
-        "The leading answer, even without consensus; null while too few answers count. For a"
-        + " settled question, the answer that led in the deciding block."
-    ) { $0.text(of: $0.statistics.winner) },
-    Property(
-      optional: "reestimated",
-      note:
-        "True if the question was settled before decisions were stored. phase and winner come from"
-        + " the ledger; all figures are recomputed from current track records."
-    ) { report in
-      if case .computed = report.source, report.progress.isSettled { true } else { nil as Bool? }
-    }, Property(all: OutcomeSummary.properties) { $0.statistics }, .conclusive { $0.verdict },
-  ]
+  package static let properties: [Property<ConsensusReport>] =
+    [
+      Property(all: QuestionProgress.properties) { $0.progress },
+      Property(
+        "winner",
+        note:
+          "The leading answer, even without consensus; null while too few answers count. For a"
+          + " settled question, the answer that led in the deciding block, or the conclusive one."
+      ) { $0.verdict?.conclusiveAnswer ?? $0.text(of: $0.statistics.winner) },
+      Property(
+        optional: "reestimated",
+        note:
+          "True if the question was settled before decisions were stored. phase and winner come"
+          + " from the ledger; all figures are recomputed from current track records."
+      ) { report in
+        if case .computed = report.source, report.progress.isSettled { true } else { nil as Bool? }
+      }, Property(all: OutcomeSummary.properties) { $0.statistics },
+    ] + Property.verdict { $0.verdict }
 }
 
 extension OutcomeSummary {
@@ -85,6 +86,10 @@ extension OutcomeSummary {
       optional: "inferred",
       note: "True if the leading group joins answers that are worded differently."
     ) { $0.isInferred ? true : nil },
+    Property(
+      optional: "guessed",
+      note: "The answers that joined the leading group only by a guess. They make no consensus."
+    ) { $0.guessedCount > 0 ? $0.guessedCount : nil },
     Property(optional: "numeric", note: "The aggregate of the answers to a numeric question.") {
       $0.estimate
     },

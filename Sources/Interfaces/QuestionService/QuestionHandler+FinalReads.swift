@@ -46,33 +46,36 @@ package struct FinalOutcome: DescribedObject {
   fileprivate let snapshot: FinalRows
 
   package static var title: String? { "FinalOutcome" }
-  package static let properties: [Property<FinalOutcome>] = [
-    Property("question") { $0.question }, Property("tentative") { _ in false },
-    Property(all: lifecycleProperties) { $0.lifecycle },
-    Property("winner", note: "The text of winnerKey, if an agent gave it; otherwise null.") {
-      $0.winner
-    },
-    Property(
-      "winnerKey", as: .optional(.hexadecimal(32)),
-      note: "The winner's identifier; null unless phase is CONSENSUS or VERIFIED."
-    ) {
-      $0.lifecycle.winner.map { HexadecimalBytes($0.bytes) }
-    },
-    Property("margin", note: "The leading answer's share minus the runner-up's.") {
-      Millionths(Int64($0.lifecycle.marginMillionths))
-    },
-    Property("resolution", note: "The ground truth; null until it is declared.") { $0.resolution },
-    Property(all: [FinalRows.asOf]) { $0.snapshot },
-    Property(
-      optional: "certainty",
-      note: "The historical accuracy of comparable outcomes."
-    ) { $0.decided?.certainty },
-    Property(
-      optional: "decidedHeight", note: "The height of the block that made the latest decision."
-    ) { $0.decided?.height },
-    Property(all: decisionProperties) { $0.terms },
-    Property(optional: OutcomeSummary.properties) { $0.statistics }, .conclusive { $0.verdict },
-  ]
+  package static let properties: [Property<FinalOutcome>] =
+    [
+      Property("question") { $0.question }, Property("tentative") { _ in false },
+      Property(all: lifecycleProperties) { $0.lifecycle },
+      Property("winner", note: "The text of winnerKey, if an agent gave it; otherwise null.") {
+        $0.winner
+      },
+      Property(
+        "winnerKey", as: .optional(.hexadecimal(32)),
+        note: "The winner's identifier; null unless phase is CONSENSUS or VERIFIED."
+      ) {
+        $0.lifecycle.winner.map { HexadecimalBytes($0.bytes) }
+      },
+      Property("margin", note: "The leading answer's share minus the runner-up's.") {
+        Millionths(Int64($0.lifecycle.marginMillionths))
+      },
+      Property("resolution", note: "The ground truth; null until it is declared.") {
+        $0.resolution
+      },
+      Property(all: [FinalRows.asOf]) { $0.snapshot },
+      Property(
+        optional: "certainty",
+        note: "The historical accuracy of comparable outcomes."
+      ) { $0.decided?.certainty },
+      Property(
+        optional: "decidedHeight", note: "The height of the block that made the latest decision."
+      ) { $0.decided?.height },
+      Property(all: decisionProperties) { $0.terms },
+      Property(optional: OutcomeSummary.properties) { $0.statistics },
+    ] + Property.verdict { $0.verdict }
 }
 
 /// Reads of questions and outcomes from the final state, for `consistency=final`.

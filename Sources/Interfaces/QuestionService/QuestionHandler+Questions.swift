@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import ControlCore
 internal import Crypto
 internal import ExecutionCore
 internal import HandlerKit
@@ -198,6 +199,8 @@ extension QuestionHandler {
     }
     return try once("ask") { call throws(APIProblem) in
       var posting = signed ?? draft
+      let isMatched = posting.form?.readsWholeAnswer ?? false
+      posting.terms?.policy?.isStrict = matchesStrictly && isMatched
       let stride = UInt64(SwarmGenesis.hostsMax)
       if signed == nil, isTimed {
         // Equal requests are different questions, so each host has deadlines of its own.
@@ -255,6 +258,10 @@ extension QuestionHandler {
     }
   }
 
+  private var matchesStrictly: Bool {
+    backend.protocolVersion >= QuestionPolicy.strictVersion && backend.settings.isOn(.matching)
+  }
+
   /// Returns a question's answer format and decision settings; `nil` while the protocol version has
   /// no answer types.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
@@ -283,6 +290,7 @@ extension QuestionHandler {
       )
       if hasPolicy { terms.policy = request.options.policy }
       terms.policy?.boundsWeights = backend.protocolVersion >= AnswerFormat.wholeAnswerVersion
+      terms.policy?.isStrict = matchesStrictly && form.readsWholeAnswer
       terms.respondents = try request.options.respondents()
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)

@@ -37,7 +37,7 @@ extension Property {
       optional: "statement",
       note: "In a signed swarm, the operation whose hash is the question's ID."
     ) {
-      posting($0).map { HexadecimalBytes(SwarmOperation.ask($0).encoded) }
+      posting($0).map { HexadecimalBytes(SwarmOperation.ask($0).statement) }
     }
   }
 }
@@ -48,7 +48,7 @@ extension QuestionHandler {
     guard backend.authority != nil else { return nil }
     var posting = row.posting
     posting.terms = terms
-    return posting
+    return posting.asSigned
   }
 
   fileprivate func getReceipt() throws(APIProblem) -> Deferred<QuestionReceipt> {

@@ -146,6 +146,7 @@ struct DecisionOptions: Request {
   func isSame(as terms: QuestionTerms?) -> Bool {
     var requested = policy
     requested.boundsWeights = terms?.policy?.boundsWeights ?? false
+    requested.isStrict = terms?.policy?.isStrict ?? false
     guard requested == terms?.policy ?? QuestionPolicy() else { return false }
     let respondents = Set(respondentTexts.compactMap { AgentID(text: $0) })
     guard respondents == Set(terms?.respondents ?? []) else { return false }

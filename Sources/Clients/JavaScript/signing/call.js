@@ -271,7 +271,22 @@ export class SignedCall extends Reads {
     const signer = await this.failingOver(() => this.row("signer", this.key.id));
     const number = Math.max(this.key.timeOf(this.#request.key), Number(signer?.[4] ?? 0) + 1);
     const serial = this.key.remember(`serial ${this.#request.key}`, number);
-    return this.#send({ ...statements.oldestForm(fields), space: space || zeroId, context: littleEndian(serial) });
+    const operation = { ...statements.oldestForm(fields), space: space || zeroId, context: littleEndian(serial) };
+    if (!["derive", "compare", "calibration"].some((name) => name in this.#body)) return this.#send(operation);
+    const stored = await this.failingOver(() => this.comparison(panel));
+    const defaults = { derive: "tag" in current ? 0 : 1, compare: "", calibration: 0 };
+    return this.#send({ ...operation, ...statements.comparison(this.#body, stored ?? defaults) });
+  }
+
+  /** @param {string} panel */
+  async #storedComparison(panel) {
+    try {
+      return await this.failingOver(() => this.comparison(panel));
+    } catch (error) {
+      // Nodes of release 0.9 do not have the table.
+      if (error instanceof SwarmOracleError && [404, 422].includes(Number(error.status))) return undefined;
+      throw error;
+    }
   }
 
   async #consult() {
@@ -283,11 +298,17 @@ export class SignedCall extends Reads {
     }
     const prompt = body.chat ?? { messages: [{ role: "user", content: body.text ?? null }] };
     for (const field of ["choices", "type"]) if (body[field]?.length > 0) prompt[field] = body[field];
-    const text = await this.#private({ ...prompt, swarm: present(body, ["compare"]) }, `prompt ${this.#request.key}`);
+    const kind = statements.requestKind(prompt);
+    const hasJSON = [statements.requestKinds.structured, statements.requestKinds.tools].includes(kind);
+    const stored = kind === statements.requestKinds.typed ? undefined : await this.#storedComparison(name);
+    const compare = body.compare ?? (hasJSON && stored ? stored.compare.split("\n").filter(Boolean) : []);
+    // The rules are signed, so that no node can give the members different ones.
+    const swarm = { ...(compare.length > 0 && { compare }), ...(stored?.derive === 1 && { derive: true }) };
+    const text = await this.#private({ ...prompt, swarm }, `prompt ${this.#request.key}`);
     const fields = statements.oldestForm({
-      ...panel, ...statements.procedure(body, panel), ...text, tag: 43, agent: this.key.id,
-      fingerprint: text.digest.slice(0, 32), context: await sha(encode(panel)),
-    }, panel.tag === 42 || prompt.tools?.length > 0);
+      ...panel, ...statements.procedure(body, statements.graceUnder(body, panel)), ...text, tag: 43, agent: this.key.id,
+      fingerprint: `${text.digest.slice(0, 24)}${statements.kindMarker}0${kind}`, context: await sha(encode(panel)),
+    }, panel.tag === 42 || hasJSON || prompt.tools?.length > 0);
     this.#body = without(body, "text", "chat");
     return this.#send({ ...fields, id: await subjectId(fields) });
   }
@@ -296,12 +317,23 @@ export class SignedCall extends Reads {
   async #resolve(id) {
     const { prompt, texts } = await this.failingOver(() => this.transcript(id));
     if (!prompt) throw new SwarmOracleError("question-closed", "the consultation's texts cannot be read");
-    const [value, slot] = [prose(this.#body, "value", 0, 1_000), `truth-${uuid(id)}`];
-    // Members may normalize their answers, so the truth takes the key of a draft that states it.
+    const slot = `truth-${uuid(id)}`;
+    // Members may normalize their answers, so a truth takes the key of a draft that states it.
     const drafts = Object.values(texts).map(({ text }) => JSON.parse(text));
-    const comparedAs = drafts.find((draft) => draft.value === value)?.comparedAs ?? value;
-    const fields = { tag: 41, id, agent: this.key.id, value: keyed(prompt, comparedAs), witness: "" };
-    return this.#send({ ...fields, ...(await this.#private({ value, comparedAs }, slot)), context: id, slot });
+    const accepted = [prose(this.#body, "value", 0, 1_000), ...(this.#body.aliases ?? [])].map((value) => ({
+      value, comparedAs: drafts.find((draft) => draft.value === value)?.comparedAs ?? value,
+    }));
+    // The record keeps one truth. It is the winner's answer if that is right.
+    const [, name] = accepted.length > 1 ? await this.failingOver(() => this.verdict("consultation", id)) : [{}, ""];
+    const winner = texts[name] && JSON.parse(texts[name].text).comparedAs;
+    const main = accepted.find(({ comparedAs }) => comparedAs === winner) ?? accepted[0];
+    const aliases = accepted.filter((answer) => answer !== main).map(({ comparedAs }) => comparedAs);
+    const fields = {
+      tag: aliases.length > 0 ? 95 : 41, id, agent: this.key.id, value: keyed(prompt, main.comparedAs), witness: "",
+      aliases: aliases.map((alias) => keyed(prompt, alias)).join(""),
+    };
+    const text = await this.#private(aliases.length > 0 ? { ...main, aliases } : main, slot);
+    return this.#send({ ...fields, ...text, context: id, slot });
   }
 
   /** @param {string} id @param {number} step */
@@ -356,7 +388,7 @@ export class SignedCall extends Reads {
         if ("answers" in body && reply.results[index].status === "refused") continue;
         verify(await this.#hasEffect(fields), "the ledger has the write");
       }
-      return [39, 41, 43, 45].includes(first.tag) ? this.consultation(reply, first.id) : { ...reply };
+      return [39, 41, 43, 45, 95].includes(first.tag) ? this.consultation(reply, first.id) : { ...reply };
     };
     const errors = new Testimony(this.key, this.nodes.givenCount);
     try {
@@ -395,6 +427,12 @@ export class SignedCall extends Reads {
       return tag === 30 ? row?.[7] === fields.value : row?.[5] === fields.answerOf;
     }
     if (tag === 93) return (await this.panel(fields.panel))?.agent !== agent;
+    if (tag === 94) {
+      const stored = await this.comparison(fields.panel);
+      const isConfigured = stored && Object.entries(stored).every(([name, value]) => fields[name] === value);
+      return isConfigured && this.#hasEffect(statements.oldestForm({ ...fields, tag: 42 }));
+    }
+    if (tag === 95) return this.#hasEffect({ ...fields, tag: 41 });
     if ([38, 42].includes(tag)) return (await this.row("panel", fields.panel))?.[1] === encode(fields);
     if (tag === 45) return this.row("verdict", id);
     return find(await this.record(id), encode(fields)) >= 0;

@@ -8,6 +8,8 @@ import { categories, label, modes, present, types, without } from "./statements.
 import { Testimony } from "./testimony.js";
 import { decode, encode, questionTags, subjectId, taskContext, uuid, write } from "./wire.js";
 
+const verdictFields = ["conclusive", "supporters", "electorate", "verdict"];
+
 /** @typedef {import("./wire.js").Fields} Fields */
 /** A client's nodes, as one call uses them.
  * @typedef {object} Nodes
@@ -117,7 +119,7 @@ export class Reads {
   /** Returns a proven row, or null for a proven absence. Either may be of an earlier height.
    * @param {import("./receipts.js").Table} table @param {(string | number)[]} key */
   async row(table, ...key) {
-    const kind = table === "panel" ? "text" : "bytes";
+    const kind = ["panel", "panel_comparison"].includes(table) ? "text" : "bytes";
     const columns = key.map((part) => ({ [typeof part === "number" ? "integer" : kind]: String(part) }));
     const path = `/v1/proofs/row/${table}/${key.map(encodeURIComponent).join("/")}`;
     return provenRow(await this.evidence(path, { format: 2 }), this.key, table, columns);
@@ -136,13 +138,22 @@ export class Reads {
     return row?.[1] ?? "";
   }
 
+  /** Returns the fields of operation 94 by which a panel compares drafts, or null if it has none.
+   * @param {string} name */
+  async comparison(name) {
+    const row = await this.row("panel_comparison", name);
+    return row && { derive: Number(row[1]), compare: String(row[2]), calibration: Number(row[3]) };
+  }
+
   /** Returns the fields that a verdict adds to a response, and its answer.
    * @param {string} kind @param {string} subject @returns {Promise<[Fields, string]>} */
   async verdict(kind, subject) {
     const query = kind === "consultation" ? { format: 2 } : {};
     const receipt = await this.evidence(`/v1/${kind}s/${uuid(subject)}/receipt`, query);
     const row = await this.verifiedVerdict(receipt, kind, subject);
-    return [{ phase: row[2], conclusive: row[6] === "1", verdict: receipt }, row[3]];
+    const counts = { supporters: Number(row[4]), electorate: Number(row[5]) };
+    // A verdict of the asker's respondents has 2 more, so that earlier clients do not take it for the swarm's.
+    return [{ phase: row[2], conclusive: ["1", "3"].includes(row[6]), verdict: receipt, ...counts }, row[3]];
   }
 
   /** @param {Fields} receipt @param {string} kind @param {string} subject */
@@ -175,19 +186,22 @@ export class Reads {
     if (view.settled !== true) {
       this.suspectWithholding();
       const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
-      return { ...without(view, "conclusive", "verdict"), winner: null, resolution: null, settled: false, phase };
+      return { ...without(view, ...verdictFields), winner: null, resolution: null, settled: false, phase };
     }
     const [proven, answer] = await this.verdict("question", subject);
     if (view.resolution) {
       const row = await this.row("resolution", subject, write("16", view.resolution.resolver));
       if (row) Object.assign(proven, { phase: "VERIFIED", resolution: { ...view.resolution, value: row[3].trim() } });
     }
-    return { ...view, resolution: null, ...proven, winner: answer.trim() || null };
+    const { statement } = proven.verdict;
+    const respondents = statement && decode(statement, ...questionTags).respondents;
+    if (respondents) proven.respondents = respondents.map(uuid);
+    return { ...without(view, "respondents"), resolution: null, ...proven, winner: answer.trim() || null };
   }
 
   /** @param {Fields} view @param {string} subject */
   async consultation(view, subject, { isPolled = false } = {}) {
-    const result = { ...without(view, "answer", "truth", "correct", "conclusive", "verdict"), id: uuid(subject) };
+    const result = { ...without(view, "answer", "truth", "correct", ...verdictFields), id: uuid(subject) };
     if (phases.includes(view.phase)) {
       if (isPolled) this.suspectWithholding();
       return without(result, "receipt");

@@ -11,7 +11,7 @@ import { uuid, write } from "./wire.js";
 
 const tables = {
   answer: 3, resolution: 4, question_state: 33, delegates: 48, debate_word: 68, panel: 136,
-  open_consultation: 137, panel_outcome: 138, signer: 148, verdict: 149,
+  open_consultation: 137, panel_outcome: 138, signer: 148, verdict: 149, panel_comparison: 155,
 };
 const levels = ["local", "quorum", "final"];
 

@@ -153,6 +153,34 @@ export function definition(body, current) {
   };
 }
 
+/** Returns the fields that turn a definition into operation 94. Those that are omitted keep their values.
+ * @param {Fields} body @param {Fields} current */
+export function comparison(body, current) {
+  return {
+    tag: 94, calibration: body.calibration ?? current.calibration, compare: body.compare?.join("\n") ?? current.compare,
+    derive: code(body, "derive", ["off", "on"], current.derive + 1) - 1,
+  };
+}
+
+export const requestKinds = { typed: 1, chat: 2, structured: 3, tools: 4 };
+export const kindMarker = "6b696e";
+
+/** Returns the kind of request that a confidence vouches for.
+ * @param {Fields} prompt */
+export function requestKind(prompt) {
+  if (prompt.tools?.length > 0 && prompt.tool_choice !== "none") return requestKinds.tools;
+  if ((prompt.response_format?.type ?? "text") !== "text") return requestKinds.structured;
+  return "choices" in prompt || "type" in prompt ? requestKinds.typed : requestKinds.chat;
+}
+
+/** Returns a panel with the grace period for a request. One meant for another rule would make adaptive ask all.
+ * @param {Fields} body @param {Fields} panel */
+export function graceUnder(body, panel) {
+  const turnsAdaptive = body.decide === "adaptive" && rules[panel.rule - 1] !== "adaptive";
+  if (!turnsAdaptive || !panel.graceSeconds) return panel;
+  return { ...panel, graceSeconds: Math.max(panel.graceSeconds, Math.floor((body.seconds ?? panel.seconds) / 4)) };
+}
+
 /** Returns the operation and its text.
  * @param {Fields} body @param {Fields} task @returns {[Fields, Fields]} */
 export function contribution(body, task) {

@@ -15,6 +15,8 @@ const question = "text:text category:u8 deadline:var minimumAnswers:var choices:
 const procedure = "rule:u8 rounds:u8 seconds:var";
 const options = "graceSeconds:var minConfidence:var askEveryone:u8";
 const panel = `panel:text agent:16 space:16 members:*16 askers:*16 minimumAnswers:u8 ${procedure}`;
+const policy = `${options} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancels:u8 fails:u8 draftUsage:u8`;
+const truth = "agent:16 value:16 digest:32 parts:u8 witness:bytes";
 const consult = `id:16 agent:16 panel:text space:16 ${procedure} digest:32 parts:u8 fingerprint:16`;
 const step = "id:16 agent:16 step:u8 kind:u8 value:16 scores:*u8 digest:32 parts:u8 inputTokens:var outputTokens:var";
 /** A number is that many bytes, * a list, and ? an optional value.
@@ -34,8 +36,8 @@ const layouts = {
   38: panel,
   39: consult,
   40: step,
-  41: "agent:16 value:16 digest:32 parts:u8 witness:bytes",
-  42: `${panel} ${options} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancels:u8 fails:u8 draftUsage:u8`,
+  41: truth,
+  42: `${panel} ${policy}`,
   43: `${consult} ${options}`,
   44: `${step} action:16 wording:16`,
   45: "id:16 agent:16 automatic:u8",
@@ -43,6 +45,8 @@ const layouts = {
   47: `${terms} forfeit:var limitNewcomers:u8 respondents:*16 ${question}`,
   57: "agent:16",
   93: "panel:text agent:16",
+  94: `${panel} ${policy} derive:u8 compare:text calibration:var`,
+  95: `${truth} aliases:bytes`,
 };
 
 /** Encodes one field, or throws.

@@ -1,5 +1,5 @@
 package import Crypto
-internal import JSONText
+package import JSONText
 internal import Operations
 internal import Platform
 package import Primitives
@@ -92,7 +92,19 @@ public struct Inconclusive: Error, Sendable, CustomStringConvertible {
 
   /// The meaning of the error.
   public var description: String {
-    "the outcome is not conclusive: a faulty node could have chosen it"
+    "the outcome is not conclusive: "
+      + Self.reason(JSONValue(parsing: String(decoding: json, as: UTF8.self)) ?? [:])
+  }
+
+  /// Returns why the winner of an outcome or a consultation is not conclusive.
+  package static func reason(_ outcome: JSONValue) -> String {
+    guard let supporters = outcome["supporters"]?.integer,
+      let electorate = outcome["electorate"]?.integer
+    else { return "a faulty node could have chosen it" }
+    let needed = electorate / 2 + 1
+    let counts = "\(supporters) of \(electorate) support it"
+    return supporters < needed
+      ? "\(counts), and \(needed) are needed" : "\(counts), but a faulty node could have chosen it"
   }
 
   /// Decodes the response that the call would have returned.

@@ -25,6 +25,10 @@ extension SignedCall {
         ?? majority
       let policy = try policy(panel.policy ?? PanelPolicy())
       panel.policy = policy == PanelPolicy() ? nil : policy
+      if ["derive", "compare", "calibration"].contains(where: { body.nonNull($0) != nil }) {
+        let stored = try failingOver { try comparison(of: name) }
+        panel.replace(try comparison(stored ?? PanelComparison(isNewPanel: current == nil)))
+      }
       panel.space =
         try body["space"]?.string?.identifier() ?? current?.space
         ?? failingOver {
@@ -73,6 +77,32 @@ extension SignedCall {
     return policy
   }
 
+  private func comparison(_ defaults: PanelComparison) throws -> PanelComparison {
+    var settings = defaults
+    settings.derivesValues = body.nonNull("derive").map { $0 == "on" } ?? defaults.derivesValues
+    if body.nonNull("compare") != nil { settings.pointers = body.texts("compare") }
+    settings.calibration = try body.number("calibration") ?? defaults.calibration
+    return settings
+  }
+
+  /// Returns the field `swarm` of a prompt. It is signed, so that no node can give the members
+  /// different rules.
+  private func rules(for kind: RequestKind, to panel: String) throws -> JSONValue {
+    var settings: PanelComparison?
+    do {
+      if kind != .typed { settings = try failingOver { try comparison(of: panel) } }
+    } catch let refusal as APIRefusal where [404, 422].contains(refusal.status) {
+      // Nodes of release 0.9 do not have the table.
+    }
+    let hasJSON = kind == .structured || kind == .tools
+    let stored = hasJSON ? settings?.pointers ?? [] : []
+    let pointers = body.nonNull("compare") == nil ? stored : body.texts("compare")
+    return .present([
+      "compare": pointers.isEmpty ? nil : .strings(pointers),
+      "derive": settings?.derivesValues ?? false ? .bool(true) : nil,
+    ])
+  }
+
   /// Frees the name of a panel whose owner is revoked, as the admin.
   func remove(_ name: String) throws -> JSONValue {
     guard let panel = try failingOver({ try self.panel(name) }) else {
@@ -88,24 +118,25 @@ extension SignedCall {
         status: 404, kind: "not-found",
         detail: "panel \(name) not found; a signed request must name its panel")
     }
-    let prompt = try text(
-      signer.rules.prompt(of: body).merging([
-        "swarm": .present(["compare": body.nonNull("compare")])
-      ]), "prompt " + key)
+    let chat = try signer.rules.prompt(of: body)
+    let kind = RequestKind(ofPrompt: chat)
+    let prompt = text(chat.merging(["swarm": try rules(for: kind, to: name)]), "prompt " + key)
     var request = ConsultationRequest()
     request.asker = try author
     request.panel = name
     request.space = panel.space
     request.prompt = prompt.reference
     request.procedure = try procedure(panel.procedure)
-    let options = try policy(panel.policy ?? PanelPolicy()).options
+    var defaults = panel.policy ?? PanelPolicy()
+    defaults.options = panel.options(under: request.procedure)
+    let options = try policy(defaults).options
     let hasSettings =
       panel.policy != nil || options != ConsultationOptions() || request.procedure.rule == .adaptive
     let tools = prompt.json["tools"]?.array ?? []
-    if hasSettings || prompt.reference.isLarge || !tools.isEmpty {
+    if hasSettings || prompt.reference.isLarge || !tools.isEmpty || kind == .structured {
       request.options = options
     }
-    request.fingerprint = KeyedHash(truncating: prompt.reference.digest)
+    request.fingerprint = kind.marking(KeyedHash(truncating: prompt.reference.digest))
     request.id = SwarmOperation.panel(.consult(request)).subjectID()
     let statement = Statement(
       operation: .panel(.consult(request)), context: panel.context, text: prompt)
@@ -129,16 +160,25 @@ extension SignedCall {
       throw APIRefusal(
         status: 409, kind: "question-closed", detail: "the consultation's texts cannot be read")
     }
-    let value = body.prose("value")
     let slot = StatementSlot.consultationTruth(id)
     let drafts = ([record.winner].compactMap(\.self) + record.drafts).compactMap {
       texts[$0.text]?.json
     }
-    let compared = try signer.rules.key(ofTruth: value, for: prompt.json, among: drafts)
-    let text = text(["value": .string(value), "comparedAs": .string(compared)], slot.name)
+    let accepted = try ([body.prose("value")] + body.texts("aliases")).map {
+      (value: $0, key: try signer.rules.key(ofTruth: $0, for: prompt.json, among: drafts))
+    }
+    // The record keeps one truth. It is the winner's answer if that is right.
+    let main = accepted.first { prompt.value(of: $0.key) == record.winner?.value } ?? accepted[0]
+    let aliases = accepted.map(\.key).filter { $0 != main.key }
+    let text = text(
+      .present([
+        "value": .string(main.value), "comparedAs": .string(main.key),
+        "aliases": aliases.isEmpty ? nil : .strings(aliases),
+      ]), slot.name)
     var truth = ConsultationResolution()
     truth.resolver = try author
-    truth.value = prompt.value(of: compared)
+    truth.value = prompt.value(of: main.key)
+    truth.aliases = aliases.map(prompt.value)
     truth.text = text.reference
     return try write([
       Statement(operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)

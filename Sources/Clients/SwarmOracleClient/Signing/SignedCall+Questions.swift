@@ -4,6 +4,7 @@ internal import JSONText
 internal import Operations
 internal import Primitives
 internal import Records
+internal import Replies
 
 /// The statements about agents and questions.
 extension SignedCall {
@@ -167,6 +168,12 @@ extension SignedCall {
     }
     if value.isEmpty, content.withoutPadding.unicodeScalars.count < minimum {
       value = content.withoutPadding
+    }
+    if question.form?.kind != .exact,
+      let answer = ReplyText.untagged(value.isEmpty ? content : value),
+      OperationLimits.isValue(answer)
+    {
+      value = answer
     }
     if !isPass { value = try question.choice(value) }
     if content.isEmpty { content = isPass ? "The agent passed." : "The answer is \(value)." }

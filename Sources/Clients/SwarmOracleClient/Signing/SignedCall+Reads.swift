@@ -73,7 +73,7 @@ extension SignedCall {
       let phase = debatePhases.first { $0 == view["phase"] } ?? "OPEN"
       return view.merging([
         "settled": .bool(false), "phase": phase, "winner": nil, "resolution": nil,
-        "conclusive": nil, "verdict": nil,
+        "conclusive": nil, "supporters": nil, "electorate": nil, "verdict": nil,
       ])
     }
     let (receipt, json) = try receipt(at: "/v1/questions/\(id)/receipt", of: id.bytes)
@@ -84,10 +84,13 @@ extension SignedCall {
       return claim.merging(["value": .string(value.withoutPadding)])
     }
     let verdict = receipt.verdict
+    let respondents = receipt.question?.terms?.respondents ?? []
     let result = view.merging([
       "phase": resolution == nil ? .string(verdict.phase) : "VERIFIED", "resolution": resolution,
       "winner": verdict.answer.isEmpty ? nil : .string(verdict.answer.withoutPadding),
       "conclusive": .bool(verdict.isConclusive), "verdict": json,
+      "supporters": .number(verdict.supporters), "electorate": .number(verdict.electorate),
+      "respondents": respondents.isEmpty ? nil : .strings(respondents.map(\.description)),
     ])
     guard receipt.isWhole else { throw Incomplete(value: result) }
     return result
@@ -96,7 +99,7 @@ extension SignedCall {
   func verified(consultation view: JSONValue, _ id: ConsultationID) throws -> JSONValue {
     var result = view.merging([
       "id": .string(id.description), "answer": nil, "truth": nil, "correct": nil, "conclusive": nil,
-      "verdict": nil,
+      "supporters": nil, "electorate": nil, "verdict": nil,
     ])
     if Consultation.Phase(rawValue: view["phase"]?.string ?? "") != nil {
       // This node may be withholding the verdict. One that has just taken a request is not.
@@ -119,6 +122,8 @@ extension SignedCall {
     result = result.merging([
       "phase": .string(receipt.verdict.phase), "answer": receipt.draft.map(Self.draft),
       "conclusive": .bool(receipt.verdict.isConclusive), "verdict": json,
+      "supporters": .number(receipt.verdict.supporters),
+      "electorate": .number(receipt.verdict.electorate),
     ])
     guard receipt.isWhole else { throw Incomplete(value: result) }
     return result
@@ -164,6 +169,7 @@ extension SignedCall {
       let shown = view.merging([
         "consultation": .string(id.description), "step": .number(UInt8(step)),
         "prompt": prompt.json.merging(["swarm": nil]), "own": own.map { Self.draft($0.json) },
+        "derive": phase == .drafting ? prompt.json["swarm"]?["derive"] : nil,
         "candidates": .array(
           candidates.enumerated().map {
             Self.draft($1.json).merging(["label": .string(TaskContent.label($0))])
@@ -180,6 +186,17 @@ extension SignedCall {
       case .panel(.define(let panel))? = SwarmOperation.validated(bytes)
     else { return nil }
     return panel
+  }
+
+  func comparison(of panel: String) throws -> PanelComparison? {
+    guard let row = try row(.panelComparison, .text(panel)), case .text(let lines) = row[2],
+      case .integer(let calibration) = row[3]
+    else { return nil }
+    var settings = PanelComparison(isNewPanel: false)
+    settings.derivesValues = row[1] == .integer(1)
+    settings.pointerLines = lines
+    settings.calibration = UInt32(clamping: calibration)
+    return settings
   }
 
   func record(of id: [UInt8]) throws -> Consultation? {

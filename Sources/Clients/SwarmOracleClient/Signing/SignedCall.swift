@@ -28,6 +28,7 @@ struct SignedCall {
   enum Table: UInt16 {
     case answer = 3, resolution = 4, questionState = 33, delegates = 48, debateWord = 68
     case panel = 136, openConsultation = 137, panelOutcome = 138, signer = 148, verdict = 149
+    case panelComparison = 155
 
     var name: String {
       "\(self)".map { $0.isUppercase ? "_" + $0.lowercased() : String($0) }.joined()
@@ -209,7 +210,21 @@ struct SignedCall {
         }
         if let slot = statements[index].slot { try signer.release(slot) }
       }
-      return try finish(reply)
+      return try finish(reply.merging(["resent": Self.resentAnswer(statements, signed)]))
+    }
+  }
+
+  /// Returns the answer that the journal has sent in place of the only given one.
+  private static func resentAnswer(_ statements: [Statement], _ signed: [JSONValue]) -> JSONValue? {
+    guard statements.count == 1,
+      let bytes = signed[0]["envelope"]?.string.flatMap(Base64.bytes),
+      let sent = SwarmOperation.validated(Envelope.payload(of: bytes)),
+      sent != statements[0].operation
+    else { return nil }
+    switch sent {
+    case .answer(let posting): return .string(posting.comparedText.withoutPadding)
+    case .reveal(let answer): return .string(answer.posting.comparedText.withoutPadding)
+    default: return nil
     }
   }
 
@@ -250,7 +265,9 @@ struct SignedCall {
       return try row(
         .debateWord, question, .integer(Int64(body.round)), .integer(Int64(body.kind.rawValue)),
         author, target)?[6] == .bytes(body.key.bytes)
-    case .panel(.define(let body)): return try panel(body.name) == body
+    case .panel(.define(let body)):
+      guard try panel(body.name) == body.stored else { return false }
+      return try body.comparison == nil || comparison(of: body.name) == body.comparison
     case .panel(.remove(let body)): return try panel(body.name)?.owner != body.owner
     case .panel(.consult(let body)): return try record(of: body.id.bytes) != nil
     case .panel(.contribute(let body)):

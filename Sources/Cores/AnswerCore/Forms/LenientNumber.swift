@@ -9,6 +9,10 @@ struct LenientNumber {
   let canonical: [UInt8]
   /// The known unit that the answer states, if the question has none.
   private(set) var unit: MeasureUnit?
+  /// Whether the number was picked from other words.
+  private(set) var isInSentence = false
+  /// Whether a word that is no known unit follows the number.
+  private(set) var hasNoun = false
 
   /// Parses an answer.
   init(_ text: String, in form: AnswerFormat) throws(AnswerFault) {
@@ -20,6 +24,7 @@ struct LenientNumber {
         let amount = WordScanner.soleAmount(in: bare, isStrict: form.readsWholeAnswer)
       else { throw error }
       try self.init(amount: amount, in: form)
+      isInSentence = true
     }
   }
 
@@ -50,6 +55,8 @@ struct LenientNumber {
     let exact = isRepeating && ratio == UnitRatio() ? fraction.flatMap(LenientNumber.text) : nil
     canonical = exact ?? value.text
     self.unit = unit
+    _ = amount.consumeMagnitude()
+    hasNoun = unit == nil && !amount.rest.isEmpty
   }
 
   /// Removes TeX negative spaces, which close the gap after the comma in `70,\!000`.

@@ -32,8 +32,10 @@ package struct AnswerMatching: Sendable {
   /// Lookup only.
   private var agreement: [AnswerKey: Int64] = [:]
 
-  /// Groups answers.
+  /// The guesses by which texts joined their groups. Lookup only.
+  private var guesses: [AnswerKey: Guess] = [:]
 
+  /// Groups answers.
   ///
   /// - Parameters:
   ///   - keys: the keys to group, one per submitted answer.
@@ -49,7 +51,10 @@ package struct AnswerMatching: Sendable {
     let words = AnswerMatching.mostFrequent(variants)
     if form.readsWholeAnswer, !form.kind.isNumber {
       let groups = ReplyGroups(sorted, words, to: question)
-      for group in groups.members {
+      for group in groups.members where group.count > 1 {
+        for member in group {
+          guesses[member.key] = member.statement.map { Guess(member.reply, beside: $0.focus) }
+        }
         merge(
           group.map {
             Text(key: $0.key, votes: $0.votes, claim: Claim(focus: [], length: $0.reply.length))
@@ -80,6 +85,7 @@ package struct AnswerMatching: Sendable {
       return (right.claim.details.count, right.votes, left.key)
         < (left.claim.details.count, left.votes, right.key)
     }
+    for text in texts where !form.kind.isNumber { guesses[text.key] = Guess(unique: text.key) }
     var rest = texts[...]
     while let first = rest.first {
       let sameFocus = rest.prefix { $0.claim.focus == first.claim.focus }
@@ -90,6 +96,9 @@ package struct AnswerMatching: Sendable {
 
   /// Returns the key of the group's representative, its shortest answer.
   package func representative(of key: AnswerKey) -> AnswerKey { merges[key]?.representative ?? key }
+
+  /// Returns what matching has ignored of a text.
+  package func guess(of key: AnswerKey) -> Guess { guesses[key] ?? .none }
 
   /// Returns the representative's word count as a fraction of the answer's, in millionths.
   package func similarityMillionths(of key: AnswerKey) -> UInt32 {

@@ -28,7 +28,8 @@ package struct TrueAnswer: Sendable {
     let texts =
       [(value, key)] + aliases.map { ($0, form?.key(of: $0) ?? CanonicalAnswer.key(of: $0)) }
     variants = texts.map { text, key in
-      let words = form?.isLenient == true ? AnswerWords(of: text, key: key) : nil
+      let isText = form.map { $0.isLenient && !$0.kind.isNumber } ?? false
+      let words = isText ? AnswerWords(of: text, key: key) : nil
       let reply = form?.readsWholeAnswer == true ? words.map { Reply($0, to: question) } : nil
       return Variant(
         key: key, features: form?.kind == .free ? TextFeatures(of: text, key: key) : nil,
@@ -47,7 +48,7 @@ package struct TrueAnswer: Sendable {
       return true
     }
     if let form, form.readsWholeAnswer {
-      if let words {
+      if let words, !form.kind.isNumber {
         return Reply(words, to: question).grade(against: variants.compactMap(\.reply))
       }
       if variants.contains(where: { key.isFraction(of: $0.key) || $0.key.isFraction(of: key) }) {
@@ -58,5 +59,24 @@ package struct TrueAnswer: Sendable {
       return false
     }
     return variants.contains { $0.claim?.matches(claim) == true }
+  }
+
+  /// Whether grading an answer as wrong takes a guess. A text must have a word of the truth, and
+  /// one of the two must have words that grading ignores. A number must have an unknown word that
+  /// could scale it to the truth, or any such word would insure a stake.
+  package func needsGuess(toReject key: AnswerKey, _ words: AnswerWords) -> Bool {
+    if let form, let number = form.number(of: key) {
+      return Guess(besideNumber: words, in: form, to: question) != .none
+        && variants.compactMap(\.key.number).contains(where: number.mayScale)
+    }
+    let reply = Reply(words, to: question)
+    // Lookup only.
+    let stems = Set(reply.assertedStems)
+    return variants.compactMap(\.reply).contains { truth in
+      let sharesWord = truth.words.indices.contains {
+        truth.isNew($0) && stems.contains(truth.words[$0].stem)
+      }
+      return sharesWord && (reply.needsGuess || truth.needsGuess)
+    }
   }
 }

@@ -6,13 +6,17 @@ package enum ShortAnswer {
   private static let piecesMax = 8
 
   /// Returns the part of a reply that answers the question, if the rest only restates it.
-  package static func stated(by text: String, to question: String) -> String? {
+  /// Without `allowsGuess`, that includes the rest after a yes or no.
+  package static func stated(
+    by text: String, to question: String, allowsGuess: Bool = true
+  ) -> String? {
     guard PlainText.bytes(of: question).contains(0x3f) else { return nil }
     let asked = QuestionWords(question, in: AnswerFormat(.short).lenient)
     let reply = Reply(AnswerWords(ProseText.scanner(of: text).words), to: asked)
     guard
       var focus = reply.proposals.map(\.focus).first(where: {
         Assertion(of: $0, in: reply).saysNothingElse
+          && (allowsGuess || Guess(reply, beside: $0) == .none)
       })
     else { return nil }
     if reply.words.dropFirst(focus.upperBound).first?.role == .unit {

@@ -56,7 +56,9 @@ extension ControlState {
     else { throw .tooManySwarms }
     let (number, nodes) = (revision + 1, plan.genesis.validators)
     guard nodes.allSatisfy({ mayHost($0) }) else { throw .ineligibleHost }
-    scopes[number] = newScope(for: plan)
+    var scope = newScope(for: plan)
+    scope.settings.adoptDefaults(ofVersion: settings.protocolVersion)
+    scopes[number] = scope
     return store(
       SwarmRecord(
         number: number, genesis: plan.genesis, settings: plan.settings,

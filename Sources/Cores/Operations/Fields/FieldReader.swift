@@ -161,6 +161,12 @@ struct FieldReader: FieldVisitor {
     for _ in 0..<count { value.append(try cursor.readIdentifier(bytes.span.bytes)) }
   }
 
+  mutating func visit(flags value: inout UInt8) throws(WireError) {
+    let bytes = input
+    value = try cursor.readUInt8(bytes.span.bytes)
+    guard QuestionPolicy.flagValues.contains(UInt64(value)) else { throw .notCanonical }
+  }
+
   mutating func visit(delta value: inout Int64) throws(WireError) {
     let bytes = input
     let zigzag = try cursor.readVariable(bytes.span.bytes)

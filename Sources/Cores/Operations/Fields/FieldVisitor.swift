@@ -36,6 +36,8 @@ protocol FieldVisitor {
   mutating func visit(_ value: inout AnswerFormat) throws(Failure)
   /// A Boolean flag.
   mutating func visit(_ value: inout Bool) throws(Failure)
+  /// The flags of a question's policy.
+  mutating func visit(flags value: inout UInt8) throws(Failure)
   /// A question's delegates in ascending order: none, or a permitted number.
   mutating func visit(_ value: inout [AgentID]) throws(Failure)
   /// A question's respondents in ascending order: at least one.
@@ -71,6 +73,10 @@ extension FieldVisitor {
     guard var terms = value else { return }
     try terms.visit(&self)
     value = terms
+  }
+
+  mutating func visit(flags value: inout UInt8) throws(Failure) {
+    try visit(&value, "flags", QuestionPolicy.flagValues)
   }
 
   // Does nothing by default: only validation inspects answers and terms.

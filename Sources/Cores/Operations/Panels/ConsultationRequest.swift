@@ -44,14 +44,32 @@ package struct ConsultationResolution: Hashable, Sendable {
   /// The consultation's record. Execution checks it against the row tree, and so needs no finished
   /// consultation in memory.
   package var witness: [UInt8] = []
+  /// The concatenated hashes of other right answers, from protocol version 9. They count in the
+  /// track record, and are not part of the consultation's record.
+  package var aliasBytes: [UInt8]?
 
   package init() {}
+
+  /// The hashes of other right answers.
+  package var aliases: [KeyedHash] {
+    get {
+      let bytes = aliasBytes ?? []
+      return stride(from: 0, to: bytes.count, by: KeyedHash.byteCount).compactMap {
+        KeyedHash(bytes[$0...].prefix(KeyedHash.byteCount))
+      }
+    }
+    set { aliasBytes = newValue.isEmpty ? nil : newValue.flatMap(\.bytes) }
+  }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&resolver)
     try visitor.visit(&value)
     try text.visit(&visitor, allowsLarge: false)
     try visitor.visit(&witness, limit: PanelLimits.recordBytesMax)
+    // The operation's tag determines whether aliases are present.
+    guard var bytes = aliasBytes else { return }
+    try visitor.visit(&bytes, limit: OperationLimits.aliases.upperBound * KeyedHash.byteCount)
+    aliasBytes = bytes
   }
 }
 

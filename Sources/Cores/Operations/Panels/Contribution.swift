@@ -29,7 +29,7 @@ package struct Contribution: Hashable, Sendable {
 
   /// The hashes that compare drafts more coarsely and more finely than `value`.
   package struct Keys: Hashable, Sendable {
-    /// The hash of the names of the called tools.
+    /// The hash of the names of the called tools, and of the enums and booleans in JSON.
     package var action = KeyedHash(high: 0, low: 0)
     /// The hash of the exact reply.
     package var wording = KeyedHash(high: 0, low: 0)
@@ -41,6 +41,10 @@ package struct Contribution: Hashable, Sendable {
       try visitor.visit(&wording)
     }
   }
+
+  /// The closed fields that are voted on one by one, and the size of each one's hash.
+  package static let fieldsMax = 8
+  package static let fieldHashBytes = 4
 
   package var consultation = ConsultationID(high: 0, low: 0)
   /// The author.
@@ -60,8 +64,19 @@ package struct Contribution: Hashable, Sendable {
   package var outputTokens: UInt32 = 0
   /// Needs protocol version 8, and also allows a large text.
   package var keys: Keys?
+  /// The concatenated hashes of each enum and boolean of a draft that has several, from protocol
+  /// version 9. Needs `keys`.
+  package var fieldBytes: [UInt8]?
 
   package init() {}
+
+  /// The hashes of the closed fields.
+  package var fields: [[UInt8]] {
+    let bytes = fieldBytes ?? []
+    return stride(from: 0, to: bytes.count, by: Self.fieldHashBytes).map {
+      Array(bytes[$0...].prefix(Self.fieldHashBytes))
+    }
+  }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try visitor.visit(&consultation)
@@ -74,5 +89,9 @@ package struct Contribution: Hashable, Sendable {
     try visitor.visit(&inputTokens, "inputTokens", PanelLimits.tokens)
     try visitor.visit(&outputTokens, "outputTokens", PanelLimits.tokens)
     try keys?.visit(&visitor)
+    // The operation's tag determines whether fields are present.
+    guard var bytes = fieldBytes else { return }
+    try visitor.visit(&bytes, limit: Self.fieldsMax * Self.fieldHashBytes)
+    fieldBytes = bytes
   }
 }

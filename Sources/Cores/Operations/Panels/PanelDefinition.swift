@@ -55,8 +55,35 @@ package struct PanelDefinition: Hashable, Sendable {
   package var procedure = PanelProcedure()
   /// `nil` if it uses no setting of protocol version 8.
   package var policy: PanelPolicy?
+  /// New settings, which need a `policy`; `nil` keeps the current ones.
+  package private(set) var comparison: PanelComparison?
 
   package init() {}
+
+  /// The definition as the ledger stores it: without `comparison`, and in its oldest form.
+  package var stored: PanelDefinition {
+    guard comparison != nil else { return self }
+    var panel = self
+    panel.comparison = nil
+    if policy == PanelPolicy() { panel.policy = nil }
+    return panel
+  }
+
+  /// Makes the operation also replace the settings of comparison.
+  package mutating func replace(_ settings: PanelComparison) {
+    policy = policy ?? PanelPolicy()
+    comparison = settings
+  }
+
+  /// Returns the default options of a request. A grace period meant for another rule would make an
+  /// adaptive request ask every member while the first two are still at work.
+  package func options(under requested: PanelProcedure) -> ConsultationOptions {
+    var options = policy?.options ?? ConsultationOptions()
+    if requested.rule == .adaptive, procedure.rule != .adaptive, options.graceSeconds > 0 {
+      options.graceSeconds = max(options.graceSeconds, requested.seconds / 4)
+    }
+    return options
+  }
 
   /// Whether a string is a valid panel name. Clients and file systems drop dot segments from paths.
   package static func isName(_ text: String) -> Bool {
@@ -84,6 +111,7 @@ package struct PanelDefinition: Hashable, Sendable {
     try visitor.visit(&minimumAnswers, "minimumAnswers", 1...UInt64(max(1, members.count)))
     try procedure.visit(&visitor)
     try policy?.visit(&visitor)
+    try comparison?.visit(&visitor)
   }
 }
 

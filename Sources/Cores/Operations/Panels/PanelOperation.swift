@@ -44,25 +44,35 @@ package enum PanelOperation: OperationBody {
     request.options = .init()
     // order: `keys` is a struct.
     contribution.keys = .init()
+    var comparing = panel
+    comparing.replace(PanelComparison(isNewPanel: false))
+    var aliased = ConsultationResolution()
+    aliased.aliasBytes = []
+    var structured = contribution
+    structured.fieldBytes = []
     return original + [
       .define(panel), .consult(request), .contribute(contribution),
-      .cancel(ConsultationCancellation()), .remove(PanelRemoval()),
+      .cancel(ConsultationCancellation()), .remove(PanelRemoval()), .define(comparing),
+      .resolve(aliased), .contribute(structured),
     ]
   }()
 
   var header: OperationHeader {
     let (tag, author, rule): (UInt8, AgentID?, PanelRule?) =
       switch self {
+      case .define(let body) where body.comparison != nil: (94, body.owner, body.procedure.rule)
       case .define(let body): (body.policy == nil ? 38 : 42, body.owner, body.procedure.rule)
       case .consult(let body): (body.options == nil ? 39 : 43, body.asker, body.procedure.rule)
+      case .contribute(let body) where body.fieldBytes != nil: (96, body.member, nil)
       // order: `keys` is a struct.
       case .contribute(let body): (body.keys == nil ? 40 : 44, body.member, nil)
-      case .resolve(let body): (41, body.resolver, nil)
+      case .resolve(let body): (body.aliasBytes == nil ? 41 : 95, body.resolver, nil)
       case .cancel(let body): (45, body.agent, nil)
       case .remove: (93, nil, nil)
       }
     var version = tag > 41 || rule == .adaptive ? PanelPolicy.protocolVersion : Self.protocolVersion
     if case .remove = self { version = RetentionOperation.goneAgentsVersion }
+    if tag > 93 { version = PanelComparison.protocolVersion }
     return OperationHeader(tag: tag, protocolVersion: version, author: author)
   }
 

@@ -21,6 +21,8 @@ extension SwarmOperation {
     case .resolve(let body): body.form == nil ? .forbidden : .signed(by: body.resolver)
     case .commit, .reveal, .debate, .close, .panel(.cancel): .signed(by: author)
     case .panel(.define): .signed(by: author, contextBytes: 8)
+    // Signing members of release 0.9 could not read a record that has it.
+    case .panel(.contribute(let body)) where body.fieldBytes != nil: .forbidden
     case .panel(.consult), .panel(.contribute): .signed(by: author, contextBytes: Digest.byteCount)
     case .panel(.resolve): .signed(by: author, contextBytes: ConsultationID.byteCount)
     // Any node could write these, whereas expiry needs the votes of a quorum.
@@ -37,6 +39,7 @@ extension SwarmOperation {
   /// commitment, so that one signature covers both.
   package var statement: [UInt8] {
     switch self {
+    case .ask(let posting): return SwarmOperation.ask(posting.asSigned).encoded
     case .reveal(let answer): return SwarmOperation.commit(answer.commitment).encoded
     case .commit(var commitment):
       commitment.escrow = nil
@@ -59,7 +62,7 @@ extension SwarmOperation {
   /// Returns the ID that a question or consultation has in a signed swarm: the hash of the rest of
   /// its operation. An answer thus names the text that it answers.
   package func subjectID<Kind>() -> Identifier<Kind> {
-    var bytes = encoded
+    var bytes = statement
     bytes.removeSubrange(1...Identifier<Kind>.byteCount)
     return Identifier(truncating: SHA256.hash(bytes, domain: "subject"))
   }

@@ -53,6 +53,20 @@ extension LiveTables {
     return grades.contains(nil) ? nil : false
   }
 
+  /// Returns the agents whose answers to a strict question only a guess can grade as wrong. The
+  /// answers must be resident.
+  package func agentsRejectedByGuess(on question: QuestionID) -> Set<AgentID> {
+    guard let index = indexes.questions[question], let judgement = judgement(of: index),
+      let policy = judgement.posted.terms?.policy, policy.isStrict,
+      let truth = judgement.texts?.truth
+    else { return [] }
+    let rejected = questions[Int(index)].answers.filter { _, answer in
+      guard let words = answer.words, !answer.standing.contains(.correct) else { return false }
+      return truth.needsGuess(toReject: answer.key, words)
+    }
+    return Set(rejected.map { agents[Int($0.key)].agent })
+  }
+
   /// Computes and stores the features of a text, if its key needs them.
   mutating func indexText(_ content: String, _ key: AnswerKey, to question: UInt32) {
     guard TextFeatures.isFreeTextKey(key) else { return }

@@ -24,6 +24,8 @@ package struct ExplainedOutcome: Hashable, Sendable {
   package internal(set) var estimate: NumericEstimate?
   /// Whether the leading group has answers that were matched rather than equal.
   package internal(set) var isInferred = false
+  /// Whether each answer is in its group only by a guess; empty unless the question has a policy.
+  var isGuessed: [Bool] = []
 }
 
 extension ExplainedOutcome {

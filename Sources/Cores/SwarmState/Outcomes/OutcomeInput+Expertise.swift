@@ -65,7 +65,7 @@ extension OutcomeInput {
   /// Returns the first answers, followed by every agent's final vote if there was a debate.
   func castVotes(in counted: CountedAnswers) -> [CastVote] {
     let firstVotes = counted.list.enumerated().map {
-      CastVote(agent: $1.agent, key: $1.key, spelling: $1.spelling, answer: $0)
+      CastVote(agent: $1.agent, key: $1.key, spelling: $1.spelling, answer: $0, words: $1.words)
     }
     let finalVotes = debateVotes(in: counted)
     if finalVotes.isEmpty { return firstVotes }

@@ -34,15 +34,18 @@ extension OutcomeInput {
     // An agent that abstains in a debate withdraws its answer.
     var votes = castVotes(in: counted).filter(\.key.isVote)
     let originalKeys = votes.map(\.key)
-    let scaledKeys =
-      terms.form.isEstimated && terms.form.readsWholeAnswer
-      ? AnswerKey.onCommonScale(originalKeys) : originalKeys
+    let scaledKeys = Self.onCommonScale(originalKeys, in: terms.form)
     let (similarity, matching) = match(&votes, as: scaledKeys, in: counted, terms.form)
+    let isGuessed =
+      isStrict
+      ? Self.leaveOutGuesses(&votes, originalKeys, finalFrom: votes.count > count ? count : 0)
+      : votes.map { _ in false }
     // order: an array of group keys, not a hash table.
     var (ballots, choices): ([Ballot], [AnswerKey: Int]) = ([], [:])
-    let outcome = TentativeOutcome.decide(
-      answers: zip(votes, originalKeys).map {
-        WrittenAnswer(key: $0.key, spelling: $0.spelling, isAbsorbed: $0.key != $1)
+    var outcome = TentativeOutcome.decide(
+      answers: votes.enumerated().map { index, vote in
+        let isAbsorbed = vote.key != originalKeys[index] || isGuessed[index]
+        return WrittenAnswer(key: vote.key, spelling: vote.spelling, isAbsorbed: isAbsorbed)
       }, initialCount: count, minimumAnswers: Int(posted.minimumAnswers)
     ) { keys, _ in
       for (index, key) in keys.enumerated() { choices[key] = usesTables ? choice(of: key) : index }
@@ -59,14 +62,19 @@ extension OutcomeInput {
       return weighing
     }
     let finalBallot = ballots[ballots.count - 1]
+    let finalIndices = votes.indices.suffix(finalBallot.voters.count)
+    outcome.withholdConsensus(
+      unlessCarriedBy: finalIndices.map { (votes[$0].key, isGuessed[$0]) },
+      weights: finalBallot.vote.cappedWeights)
     var result = explained(
       outcome, votes, ballots.flatMap { $0.voters.indices.map($0.reasons) }, answers: count,
       blend: finalBallot.blend(of: outcome.groups.compactMap { choices[$0.key] }),
       similarity: Array(similarity.prefix(count)))
     result.capChangedWinner = cap == .none ? nil : finalBallot.vote.capChangedWinner
+    result.isGuessed = Array(isGuessed.prefix(count))
     result.isInferred =
       terms.form.readsWholeAnswer
-      && votes.indices.suffix(finalBallot.voters.count).contains {
+      && finalIndices.contains {
         votes[$0].key == outcome.winner && votes[$0].key != originalKeys[$0]
       }
     if terms.form.isEstimated, outcome.state == .decided {
@@ -78,9 +86,13 @@ extension OutcomeInput {
     return result
   }
 
+  static func onCommonScale(_ keys: [AnswerKey], in form: AnswerFormat) -> [AnswerKey] {
+    form.isEstimated && form.readsWholeAnswer ? AnswerKey.onCommonScale(keys) : keys
+  }
+
   /// Merges answers that match leniently. Returns each one's similarity to its group's
   /// representative, in millionths; empty when only equal keys match.
-  private func match(
+  func match(
     _ votes: inout [CastVote], as scaledKeys: [AnswerKey], in counted: CountedAnswers,
     _ form: AnswerFormat
   ) -> (similarity: [UInt32], AnswerMatching?) {
@@ -101,11 +113,18 @@ extension OutcomeInput {
         textSimilarity.isEmpty ? .max : textSimilarity[index]
       )
     }
-    for index in votes.indices { votes[index].key = matching.representative(of: votes[index].key) }
+    for (index, vote) in votes.enumerated() {
+      votes[index].guess =
+        form.kind.isNumber
+        ? Guess(besideNumber: vote.words, in: form, to: posted.words) : matching.guess(of: vote.key)
+      votes[index].key = matching.representative(of: vote.key)
+    }
     return (form.kind.isNumber ? [] : similarity, matching)
   }
 
   private var isBounded: Bool { posted.terms?.policy?.boundsWeights ?? false }
+
+  var isStrict: Bool { posted.terms?.policy?.isStrict ?? false }
 
   var requiresQuorum: Bool { posted.terms?.requiresQuorum ?? false }
 
@@ -172,7 +191,8 @@ extension OutcomeInput {
     let leader = explanation.outcome.outcome.groups.first?.key
     let agents = counted.list.map(\.agent) + missing
     // order: an array parallel to the answers, not a hash table.
-    let agrees = explanation.keys.map { $0 == leader } + missing.map { _ in false }
+    let supports = zip(explanation.keys, explanation.isGuessed).map { $0 == leader && !$1 }
+    let agrees = supports + missing.map { _ in false }
     let voters = zip(agents, owners(of: agents)).map { agent, owner in
       var voter = voter(CastVote(agent: agent, key: .abstention, spelling: 0), in: counted)
       voter.owner = owner

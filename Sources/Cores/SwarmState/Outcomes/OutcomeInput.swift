@@ -214,7 +214,7 @@ package struct OutcomeInput: Sendable {
       }, blend: blend, similarityMillionths: similarity)
   }
 
-  private var countedInMemory: CountedAnswers {
+  var countedInMemory: CountedAnswers {
     guard case .memory(let answers, let messages, let texts, let lanes) = location else {
       preconditionFailure("a decision needs evicted answers")
     }
@@ -263,7 +263,7 @@ package struct OutcomeInput: Sendable {
     }
     // Indices of agents differ from node to node.
     return lastMessages.map {
-      CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling)
+      CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling, words: $0.value.words)
     }
     .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
   }
@@ -393,6 +393,9 @@ struct CastVote {
   let spelling: UInt16
   /// The index of the agent's first answer among the counted ones; `nil` if it has none.
   var answer: Int?
+  var words: AnswerWords?
+  /// What matching has ignored to put it into its group.
+  var guess = Guess.none
 }
 
 /// A mismatch between an evicted question's stored answers and its snapshot: an answer arrived in

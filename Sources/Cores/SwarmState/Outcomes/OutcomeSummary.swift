@@ -50,6 +50,8 @@ package struct OutcomeSummary: Hashable, Sendable {
   package let estimate: NumericEstimate?
   /// See `ExplainedOutcome.isInferred`.
   package internal(set) var isInferred = false
+  /// See `TentativeOutcome.guessedCount`.
+  package internal(set) var guessedCount = 0
 }
 
 /// One agent's contribution to an outcome.
@@ -97,7 +99,7 @@ extension ExplainedOutcome {
       winner: decision.winner, plurality: decision.plurality,
       marginMillionths: decision.marginMillionths, usedEqualVotes: decision.usedEqualVotes,
       weightOfTables: blend?.weightOfTables, capChangedWinner: capChangedWinner, estimate: estimate,
-      isInferred: isInferred)
+      isInferred: isInferred, guessedCount: decision.guessedCount)
   }
 
   /// The contributions of the agents in a range, ordered by ID. O(n) for n answers, and O(m log m)

@@ -83,7 +83,8 @@ extension WireWriter {
     for key in [summary.winner, summary.plurality] {
       write(optional: summary.groups.firstIndex { $0.key == key })
     }
-    writeVariable((summary.usedEqualVotes ? 1 : 0) | (summary.isInferred ? 2 : 0))
+    let flags: UInt64 = (summary.usedEqualVotes ? 1 : 0) | (summary.isInferred ? 2 : 0)
+    writeVariable(UInt64(summary.guessedCount) << 2 | flags)
     write(optional: summary.weightOfTables)
     write(optional: summary.capChangedWinner.map { $0 ? 1 : 0 })
     let numbers =
@@ -154,7 +155,7 @@ private struct DecisionReader {
       groups: groups, groupCount: count, answersCounted: answers, winner: winner,
       plurality: plurality, marginMillionths: margin, usedEqualVotes: flags & 1 != 0,
       weightOfTables: optional(), capChangedWinner: (optional() as Int?).map { $0 == 1 },
-      estimate: estimate(), isInferred: flags & 2 != 0)
+      estimate: estimate(), isInferred: flags & 2 != 0, guessedCount: flags >> 2)
   }
 
   private mutating func estimate() throws(WireError) -> NumericEstimate? {

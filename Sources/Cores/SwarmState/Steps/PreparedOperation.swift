@@ -49,9 +49,11 @@ final class PreparedQuestion: Sendable {
 
   init(_ posting: QuestionPosting, at stamp: OperationStamp) {
     self.posting = posting
+    // The strict rule also reads the words beside a number.
+    let isStrict = posting.terms?.policy?.isStrict ?? false
     words =
       posting.form.flatMap {
-        $0.isLenient && !$0.kind.isNumber ? QuestionWords(posting.text, in: $0) : nil
+        $0.isLenient && (isStrict || !$0.kind.isNumber) ? QuestionWords(posting.text, in: $0) : nil
       } ?? QuestionWords()
     row = QuestionRow(posting: posting, stamp: stamp).row
     var rows: [Row] = []

@@ -20,9 +20,8 @@ struct PolicyRow: LiveRow {
     var rules = RulesColumn(policy: policy, words: words)
     columns.visit(&rules, "words")
     policy.boundsWeights = rules.policy.boundsWeights
-    policy.limitsNewcomers = rules.policy.limitsNewcomers
+    policy.flags = rules.policy.flags
     words = rules.words
-
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
@@ -52,13 +51,15 @@ extension RulesColumn: ColumnCoded {
   static var columnType: ColumnType { .bytes }
 
   var column: ColumnValue {
-    .bytes((policy.boundsWeights ? [policy.limitsNewcomers ? 0x81 : 0x80] : []) + words.bytes)
+    .bytes((policy.boundsWeights ? [0x80 | policy.flags] : []) + words.bytes)
   }
 
   init?(column: ColumnValue) {
     guard case .bytes(var bytes) = column else { return nil }
-    policy.boundsWeights = bytes.first == 0x80 || bytes.first == 0x81
-    if policy.boundsWeights { policy.limitsNewcomers = bytes.removeFirst() == 0x81 }
+    if let first = bytes.first, QuestionPolicy.flagValues.contains(UInt64(first ^ 0x80)) {
+      policy.boundsWeights = true
+      policy.flags = bytes.removeFirst() ^ 0x80
+    }
     guard let words = QuestionWords(bytes: bytes) else { return nil }
     self.words = words
   }

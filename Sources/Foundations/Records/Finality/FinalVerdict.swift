@@ -20,12 +20,16 @@ package struct FinalVerdict: Hashable, Sendable {
   package let kind: Kind
   /// The API's name of the phase in which the subject ended.
   package let phase: String
-  /// The leading answer, or the hexadecimal digest of the winning draft; empty if there is none.
+  /// The majority's answer, or else the leading one, or the hexadecimal digest of the winning
+  /// draft; empty if there is none.
   package var answer = ""
   /// The self-signing, unrevoked agents whose first answer it was.
   package var supporters = 0
   package let electorate: Int
   package var isConclusive = false
+  /// Whether the electorate is the asker's choice. It adds 2 to the column `conclusive`, which
+  /// verifiers that do not know respondents then never read as true.
+  package var isOfRespondents = false
 
   package init(on subject: [UInt8], _ kind: Kind, phase: String, electorate: Int) {
     self.subject = subject
@@ -46,15 +50,15 @@ package struct FinalVerdict: Hashable, Sendable {
     self.init(on: subject, kind, phase: phase, electorate: Int(electorate))
     self.answer = answer
     self.supporters = Int(supporters)
-    isConclusive = values[6] == .integer(1)
+    isConclusive = [.integer(1), .integer(3)].contains(values[6])
+    isOfRespondents = [.integer(2), .integer(3)].contains(values[6])
   }
 
   package var hasMajority: Bool { 2 * supporters > electorate }
 
   package var row: Row {
-    let counts = [supporters, electorate, isConclusive ? 1 : 0].map {
-      ColumnValue.integer(Int64($0))
-    }
+    let flags = (isConclusive ? 1 : 0) + (isOfRespondents ? 2 : 0)
+    let counts = [supporters, electorate, flags].map { ColumnValue.integer(Int64($0)) }
     return Row(
       Self.schema, [.bytes(subject), .text(kind.rawValue), .text(phase), .text(answer)] + counts)
   }

@@ -89,6 +89,7 @@ extension ConsultationView {
       "reasoning": answer?["reasoning"],
       "dissent": Self.json(dissent), "receipt": .text(receiptPath), "fields": fieldAgreement,
       "usage": .array(usage),
+      "unmatched": unmatchedPointers.isEmpty ? nil : .strings(unmatchedPointers),
       "drafts": abstains ? Self.json(answers) : nil,
       "confidenceCount": .number(consultation.confidence?.count),
     ])

@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import JSONText
 internal import Operations
 internal import PanelCore
+internal import Replies
 internal import ServiceKit
 
 /// A member's reply to a task: a draft, a ballot or a pass.
@@ -91,15 +92,7 @@ struct ContributionRequest: Request {
     let content = content.flatMap { $0.allSatisfy(\.isWhitespace) ? nil : $0 }
     let value = value == "" ? nil : value
     if let calls = try calls(for: prompt) {
-      let fields =
-        calls.count == 1 ? Self.storedFields(prompt.decision(inCall: calls[0]), prompt) : nil
-      return (
-        .toolCall,
-        .present([
-          "content": .text(content), "toolCalls": .array(calls),
-          "comparedAs": .string(prompt.key(ofCalls: calls)), "fields": fields,
-        ])
-      )
+      return (.toolCall, Self.draft(calls: calls, content: content, for: prompt))
     }
     guard let text = content ?? value else {
       throw APIProblem(field: "content", rule: "required", "is required in a draft")
@@ -107,16 +100,51 @@ struct ContributionRequest: Request {
     if prompt.wantsJSON {
       _ = try Self.data(JSONValue(parsing: text), of: prompt.outputSchema, field: "content")
     }
-    if value == nil || prompt.wantsJSON, let decision = prompt.decision(inText: text) {
+    if value == nil || prompt.wantsJSON, let data = prompt.data(inText: text) {
+      let schema = prompt.outputSchema
+      let decision = prompt.decision(in: data, schema)
       return (
         .answer,
         .present([
           "content": .string(text), "comparedAs": .string(decision.compactText),
           "fields": Self.storedFields(decision, prompt),
+          "closedFields": Self.list(prompt.closedFields(in: data, schema)),
+          "unmatched": Self.unmatchedPointers(in: [(data, schema)], prompt),
         ])
       )
     }
-    return try Self.draft(text, value: value, hasContent: content != nil, for: prompt)
+    let isChat = prompt.votesOnClosedFields && prompt.form == nil
+    let stated = value ?? (isChat ? ReplyText.finalAnswer(in: text) : nil)
+    return try Self.draft(text, value: stated, hasContent: content != nil, for: prompt)
+  }
+
+  /// Returns the stored form of tool calls.
+  private static func draft(
+    calls: [JSONValue], content: String?, for prompt: PanelPrompt
+  ) -> JSONValue {
+    let parts = calls.map {
+      (data: $0["arguments"] ?? [:], schema: prompt.schema(ofCall: $0, of: calls.count))
+    }
+    let closedFields = zip(calls, parts).map { call, part in
+      prompt.closedFields(in: part.data, part.schema).map { (call["name"]?.string ?? "") + $0 }
+    }.sorted { $0.lexicographicallyPrecedes($1) }
+    return .present([
+      "content": .text(content), "toolCalls": .array(calls),
+      "comparedAs": .string(prompt.key(ofCalls: calls)),
+      "fields": calls.count == 1 ? storedFields(prompt.decision(inCall: calls[0]), prompt) : nil,
+      "closedFields": list(closedFields.flatMap(\.self)),
+      "unmatched": unmatchedPointers(in: parts, prompt),
+    ])
+  }
+
+  private static func unmatchedPointers(
+    in parts: [(data: JSONValue, schema: SchemaCheck)], _ prompt: PanelPrompt
+  ) -> JSONValue? {
+    list(prompt.votesOnClosedFields ? prompt.unmatchedPointers(in: parts) : [])
+  }
+
+  private static func list(_ texts: [String]) -> JSONValue? {
+    texts.isEmpty ? nil : .strings(texts)
   }
 
   /// Returns the stored form of a short answer or of prose.

@@ -15,13 +15,29 @@ package enum Normalizer {
     Contribution.Kind, JSONValue
   ) {
     try ContributionRequest(ContributionRequest.makeRule().read(request).get()).draft(
-      for: PanelPrompt(json: prompt))
+      for: latestRules(for: prompt))
   }
 
   /// Returns the key of a ground truth, given the winning draft.
   package static func key(ofTruth truth: String, for prompt: JSONValue, beside draft: JSONValue)
     throws(APIProblem) -> String
   {
-    try PanelPrompt(json: prompt).key(ofTruth: truth, beside: draft)
+    try latestRules(for: prompt).key(ofTruth: truth, beside: draft)
+  }
+
+  /// Refuses a ground truth that calls a tool which the prompt does not offer.
+  package static func check(truth: String, for prompt: JSONValue) throws(APIProblem) {
+    _ = try PanelPrompt(json: prompt).calls(inTruth: JSONValue(parsing: truth))
+  }
+
+  /// A node names the rules in the prompts that it builds. Signing askers name none.
+  private static func latestRules(for prompt: JSONValue) -> PanelPrompt {
+    guard let rules = prompt["swarm"], rules["version"] == nil else {
+      return PanelPrompt(json: prompt)
+    }
+    let latest = rules.merging([
+      "version": .number(PanelComparison.protocolVersion), "strict": .bool(true),
+    ])
+    return PanelPrompt(json: prompt.merging(["swarm": latest]))
   }
 }

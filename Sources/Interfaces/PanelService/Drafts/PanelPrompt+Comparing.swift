@@ -1,6 +1,8 @@
 internal import AnswerCore
 internal import JSONText
+internal import Operations
 internal import Primitives
+internal import Replies
 internal import ServiceKit
 
 /// The keys by which drafts and the ground truth are compared. They never change a reply.
@@ -8,6 +10,15 @@ extension PanelPrompt {
   /// Whether it was asked under protocol version 8. Every node must derive the same keys for one
   /// consultation, also after an upgrade.
   var comparesDecisions: Bool { json["swarm"] != nil }
+
+  /// Whether it was asked under protocol version 9, from which closed fields are voted on first.
+  var votesOnClosedFields: Bool { json["swarm"]?["version"] != nil }
+
+  /// Whether a sentence stands for a short answer only if that takes no guess.
+  var isStrict: Bool { json["swarm"]?["strict"]?.bool ?? false }
+
+  /// The JSON pointers to the compared fields; empty to compare all.
+  var pointers: [String] { json["swarm"]?["compare"]?.array?.compactMap(\.string) ?? [] }
 
   func lenient(_ kind: AnswerFormat.Kind) -> AnswerFormat {
     AnswerFormat(kind).lenient(
@@ -20,7 +31,8 @@ extension PanelPrompt {
       form == nil || form?.kind == .short, let question, !text.contains("`"),
       !mayBeCode(text, text.filter { !"*\"%$".contains($0) })
     else { return nil }
-    return ShortAnswer.stated(by: text, to: String(question.unicodeScalars.suffix(2_000)))
+    return ShortAnswer.stated(
+      by: text, to: String(question.unicodeScalars.suffix(2_000)), allowsGuess: !isStrict)
   }
 
   /// The schema of structured output.
@@ -32,34 +44,77 @@ extension PanelPrompt {
   /// Returns the part of structured output or tool arguments that is compared.
   func decision(in data: JSONValue, _ schema: SchemaCheck) -> JSONValue {
     guard comparesDecisions else { return data.normalized }
-    var first = schema
-    var second = schema
-    if let pointers = json["swarm"]?["compare"]?.array?.compactMap(\.string) {
-      let complete = first.decision(in: data, schema.root, omitsReasons: false)
-      let fields = Set(pointers).compactMap { pointer in
-        complete[pointer: pointer[...]].map {
-          JSONMember(key: String(pointer.dropFirst()), value: $0)
-        }
-      }
-      // Pointers that select nothing would make all drafts agree.
-      if !fields.isEmpty { return JSONValue.object(fields).normalized }
-    }
-    return second.decision(in: data, schema.root, omitsReasons: true).normalized
+    var schema = schema
+    // Pointers that select nothing would make all drafts agree.
+    if let fields = comparedFields(of: data, schema) { return fields }
+    return schema.decision(in: data, schema.root, omitsReasons: true).normalized
   }
 
-  /// Returns the decision of a reply that is JSON, which a prompt may ask for in words.
-  func decision(inText text: String) -> JSONValue? {
-    guard form == nil, wantsJSON || comparesDecisions,
-      let data = JSONValue(parsing: Self.withoutFence(text)),
-      wantsJSON || data.object != nil || data.array != nil
-    else { return nil }
-    return decision(in: data, outputSchema)
+  /// Returns the enums and booleans of the decision, which are voted on first, each with its path.
+  func closedFields(in data: JSONValue, _ schema: SchemaCheck) -> [String] {
+    guard votesOnClosedFields else { return [] }
+    var first = schema
+    var second = schema
+    let isSelected = comparedFields(of: data, schema) != nil
+    let decision = first.decision(in: data, schema.root, omitsReasons: !isSelected)
+    guard let closed = second.closedPart(of: decision, schema.root),
+      let compared = isSelected ? selected(from: closed) : closed.normalized
+    else { return [] }
+    let order = (schema.root["properties"]?.object ?? []).map(\.key)
+    // If the majorities of the fields exclude each other, the schema's earlier field prevails.
+    let rank = { (member: JSONMember) in order.firstIndex(of: member.key) ?? order.count }
+    let members = compared.object?.sorted { (rank($0), $0.key) < (rank($1), $1.key) }
+    return Self.leaves(of: members.map { .object($0) } ?? compared, at: "")
+  }
+
+  /// A list is one leaf.
+  private static func leaves(of value: JSONValue, at path: String) -> [String] {
+    guard let members = value.object else { return ["\(path)=\(value.compactText)"] }
+    return members.flatMap { leaves(of: $0.value, at: "\(path)/\($0.key.prefix(64))") }
+  }
+
+  /// Returns the pointers that select nothing in any of a draft's JSON values.
+  func unmatchedPointers(in parts: [(data: JSONValue, schema: SchemaCheck)]) -> [String] {
+    let keys = parts.flatMap { comparedFields(of: $0.data, $0.schema)?.object ?? [] }.map(\.key)
+    return pointers.filter { !keys.contains(String($0.dropFirst())) }
+  }
+
+  private func comparedFields(of data: JSONValue, _ schema: SchemaCheck) -> JSONValue? {
+    guard !pointers.isEmpty else { return nil }
+    var schema = schema
+    return selected(from: schema.decision(in: data, schema.root, omitsReasons: false))
+  }
+
+  private func selected(from data: JSONValue) -> JSONValue? {
+    let fields = Set(pointers).compactMap { pointer in
+      data[pointer: pointer[...]].map { JSONMember(key: String(pointer.dropFirst()), value: $0) }
+    }
+    return fields.isEmpty ? nil : JSONValue.object(fields).normalized
+  }
+
+  /// Returns the value of a reply that is JSON, which a prompt may ask for in words.
+  func data(inText text: String) -> JSONValue? {
+    guard form == nil, wantsJSON || comparesDecisions else { return nil }
+    if let data = JSONValue(parsing: Self.withoutFence(text)) {
+      return wantsJSON || data.object != nil || data.array != nil ? data : nil
+    }
+    guard votesOnClosedFields, let object = ReplyText.embeddedObject(in: text), mentionsJSON else {
+      return nil
+    }
+    return JSONValue(parsing: object)
+  }
+
+  private var mentionsJSON: Bool {
+    let messages = json["messages"]?.array ?? []
+    let instructions = messages.filter { $0["role"] == "system" }.map { $0["content"]?.string }
+    return (instructions + [question]).contains { $0?.lowercased().contains("json") ?? false }
   }
 
   /// Returns the display form and the key of a short answer.
   func read(value: String) throws(APIProblem) -> (shown: String, canonical: String) {
     guard let form else {
-      return (value, decision(inText: value)?.compactText ?? key(ofShort: value))
+      let decision = data(inText: value).map { self.decision(in: $0, outputSchema) }
+      return (value, decision?.compactText ?? key(ofShort: value))
     }
     guard choices.isEmpty else {
       guard let index = form.choice(named: value, among: choices) else {
@@ -89,13 +144,10 @@ extension PanelPrompt {
     }
     let call = draft["toolCalls"]?.array?.first
     let parsed = JSONValue(parsing: truth)
-    let calls = parsed.map { $0.array ?? [$0] } ?? []
-    if !calls.isEmpty,
-      calls.allSatisfy({ named in
-        named["arguments"] != nil && callableTools.contains { $0["name"] == named["name"] }
-      })
-    {
-      return key(ofCalls: calls)
+    if let calls = try calls(inTruth: parsed) { return key(ofCalls: calls) }
+    if !callableTools.isEmpty, (parsed?["tool_calls"] ?? parsed) == [] {
+      // No tool was to be called, which makes a winner without a call right.
+      return call == nil ? (draft["comparedAs"] ?? draft["content"])?.string ?? "" : ""
     }
     if let call, parsed?.object != nil {
       return key(ofCalls: [call.merging(["arguments": parsed])])
@@ -114,17 +166,37 @@ extension PanelPrompt {
     return call.map { Self.key(of: $0, decision.normalized) } ?? decision.normalized.compactText
   }
 
+  /// Reads a truth that names tool calls, in a draft's form or OpenAI's; `nil` if it names none.
+  func calls(inTruth truth: JSONValue?) throws(APIProblem) -> [JSONValue]? {
+    let items = (truth.map { $0["tool_calls"]?.array ?? $0.array ?? [$0] } ?? []).map {
+      $0["function"] ?? $0
+    }
+    let isCall = { (item: JSONValue) in item["name"] != nil && item["arguments"] != nil }
+    guard !callableTools.isEmpty, !items.isEmpty, items.allSatisfy(isCall) else { return nil }
+    return try items.map { item throws(APIProblem) in
+      guard callableTools.contains(where: { $0["name"] == item["name"] }) else {
+        throw APIProblem(field: "value", rule: "choice", "calls a tool that is not offered")
+      }
+      let arguments = item["arguments"]?.string.flatMap(JSONValue.init(parsing:))
+      return item.merging(["arguments": arguments ?? item["arguments"]])
+    }
+  }
+
   /// Returns the key of tool calls, in any order.
   func key(ofCalls calls: [JSONValue]) -> String {
     calls.map { Self.key(of: $0, decision(inCall: $0, of: calls.count)) }.sorted().joined(
       separator: " ")
   }
 
-  /// The `count` calls of a draft share one work budget.
   func decision(inCall call: JSONValue, of count: Int = 1) -> JSONValue {
+    decision(in: call["arguments"] ?? [:], schema(ofCall: call, of: count))
+  }
+
+  /// The `count` calls of a draft share one work budget.
+  func schema(ofCall call: JSONValue, of count: Int) -> SchemaCheck {
     var schema = SchemaCheck(callableTools.first { $0["name"] == call["name"] }?["parameters"])
     schema.budget /= count
-    return decision(in: call["arguments"] ?? [:], schema)
+    return schema
   }
 
   /// Strips surrounding white space, and the Markdown of a text that is one code block or span.
@@ -164,7 +236,23 @@ extension PanelPrompt {
     if code.count > 4, code.hasPrefix("**"), code.hasSuffix("**") {
       code = String(code.dropFirst(2).dropLast(2))
     }
-    return Self.withoutFence(code)
+    let bare = Self.withoutFence(code)
+    return votesOnClosedFields ? Self.withoutOperatorSpaces(bare) : bare
+  }
+
+  /// Closes up a formula of one-letter variables, such as `x + 1`. Other code keeps its spaces.
+  private static func withoutOperatorSpaces(_ text: String) -> String {
+    let operators = "+-*/^=<>(){},"
+    let isFormula =
+      text.allSatisfy { $0.isLetter || $0.isNumber || operators.contains($0) || " .".contains($0) }
+      && !zip(text, text.dropFirst()).contains { $0.isLetter && $1.isLetter }
+    guard isFormula else { return text }
+    return text.split(separator: " ").reduce("") { formula, part in
+      let touchesOperator = [formula.last, part.first].contains {
+        $0.map(operators.contains) ?? true
+      }
+      return formula + (touchesOperator ? "" : " ") + part
+    }
   }
 
   /// Whether case or punctuation may carry meaning. A false match is worse than a missed one.

@@ -1,5 +1,7 @@
 internal import AnswerCore
 internal import JSONText
+internal import Operations
+internal import PanelCore
 internal import ServiceKit
 
 /// A validated question to a panel: a chat request in OpenAI's form, and optionally an answer type.
@@ -35,6 +37,7 @@ struct PanelPrompt {
 
   var requiresTool: Bool { json["tool_choice"] == "required" || json["tool_choice"]?.object != nil }
 
+  var kind: RequestKind { RequestKind(ofPrompt: json) }
 }
 
 // MARK: - Validation
@@ -48,10 +51,10 @@ extension PanelPrompt {
     let messages = try list.enumerated().map { index, message throws(APIProblem) in
       try Self.message(message, at: "messages[\(index)]")
     }
-    let tools = try Self.tools(chat)
+    let (tools, toolChoice) = try Self.choice(chat["tool_choice"], among: Self.tools(chat))
     json = .present([
       "messages": .array(messages), "tools": tools,
-      "tool_choice": tools == nil ? nil : chat["tool_choice"],
+      "tool_choice": toolChoice,
       "parallel_tool_calls": tools == nil ? nil : chat["parallel_tool_calls"],
       "response_format": try Self.format(chat), "stop": chat["stop"] == [] ? nil : chat["stop"],
       "max_tokens": try Self.tokenLimit(chat), "choices": choices.map { .strings($0) },
@@ -148,6 +151,27 @@ extension PanelPrompt {
         field: "tools", rule: "type", "must be a list of named functions; no tool is built in")
     }
     return tools
+  }
+
+  /// Rewrites `allowed_tools` and the Responses API's form of a named function, which most model
+  /// servers do not know.
+  private static func choice(_ choice: JSONValue?, among tools: JSONValue?) throws(APIProblem)
+    -> (tools: JSONValue?, choice: JSONValue?)
+  {
+    guard let list = tools?.array else { return (nil, nil) }
+    guard let choice, choice.object != nil, choice["function"]?["name"] == nil else {
+      return (tools, choice)
+    }
+    if let name = choice["name"] {
+      return (tools, ["type": "function", "function": ["name": name]])
+    }
+    let subset = choice["allowed_tools"] ?? choice
+    let names = (subset["tools"]?.array ?? []).map { ($0["function"] ?? $0)["name"] }
+    let allowed = list.filter { names.contains($0["function"]?["name"]) }
+    guard choice["type"] == "allowed_tools", !allowed.isEmpty else {
+      throw APIProblem(field: "tool_choice", rule: "choice", "must name one of the tools")
+    }
+    return (.array(allowed), subset["mode"]?.string.map { .string($0) })
   }
 
   private static func format(_ chat: JSONValue) throws(APIProblem) -> JSONValue? {

@@ -72,6 +72,31 @@ extension SchemaCheck {
     return .object(decisions.isEmpty ? fields : decisions)
   }
 
+  /// Returns the enums and booleans of a value in their places; `nil` if it has none.
+  mutating func closedPart(of value: JSONValue, _ schema: JSONValue?, depth: Int = 0) -> JSONValue?
+  {
+    let schemas = applicable(schema, to: value, depth: depth)
+    switch value {
+    case .bool: return value
+    case .null: return nil
+    case .string, .integer, .decimal:
+      return schemas.contains { $0["enum"] != nil || $0["const"] != nil } ? value : nil
+    case .array(let items):
+      let rule = schemas.compactMap { $0["items"] }.first
+      let parts = items.map { closedPart(of: $0, rule, depth: depth + 1) }
+      // The other items keep their positions, to which a pointer may refer.
+      return parts.allSatisfy { $0 == nil } ? nil : .array(parts.map { $0 ?? .null })
+    case .object(let fields):
+      let properties = JSONValue.object(schemas.flatMap { $0["properties"]?.object ?? [] })
+      let closed = fields.compactMap { member in
+        closedPart(of: member.value, field(member.key, of: properties), depth: depth + 1).map {
+          JSONMember(key: member.key, value: $0)
+        }
+      }
+      return closed.isEmpty ? nil : .object(closed)
+    }
+  }
+
   private mutating func isReason(_ member: JSONMember, _ rule: JSONValue?, besideAnswer: Bool)
     -> Bool
   {

@@ -110,7 +110,8 @@ extension FieldRule {
   /// Returns whether a value is equivalent to omitting the field.
   fileprivate func isOmitted(by value: JSONValue) -> Bool {
     if isRequired { return false }
-    if case .lines = kind, value == .array([]) { return true }
+    // Where a list may be empty, that is a value of its own.
+    if case .lines(_, let count) = kind, value == .array([]) { return !count.contains(0) }
     return value.isNull
   }
 

@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Platform
 internal import ProgramKit
 
 /// `agent show`: a question with its outcome, answers and debate.
@@ -7,13 +8,27 @@ enum AgentShow {
     "agent show", group: .agent, summary: "Show a question, its outcome and its answers",
     usage: "QUESTION",
     details: "Shows the first 100 answers. Use explain to see how they are weighted.",
-    options: AgentCommands.common, positionalMax: 1,
+    options: AgentCommands.common + [
+      .value("receipt", "FILE", "in a signed swarm, save the receipt of the verdict")
+    ], positionalMax: 1,
     examples: [Subcommand.Example("agent show 5d1c9e07", "QUESTION is an id or a unique prefix")]
   ) { arguments, console in
     let text = try arguments.argument(0, "QUESTION")
     let client = try APIOptions.reader(arguments)
     let path = "/v1/questions/\(try client.questionID(text))"
-    let question = try client.get(path)
+    if let file = arguments.value("receipt") {
+      try Files.replace(file, with: client.get("\(path)/receipt").compact + [0x0a])
+    }
+    let question: JSONValue
+    do { question = try client.get(path) } catch let refusal as APIRefusal
+      where refusal.kind == "question-expired" && client.agentKey != nil
+    {
+      // A verdict outlasts its question.
+      let outcome = try client.get("\(path)/consensus")
+      let headline = OutcomeText(console, names: AgentDirectory(querying: client)).headline(outcome)
+      console.write(arguments, ["consensus": outcome], "The question has expired.\n" + headline)
+      return ExitStatus.success
+    }
     let outcome = try client.get("\(path)/consensus")
     let hasDebate = question["rounds"]?.integer ?? 0 > 0
     let debate = hasDebate ? try client.get("\(path)/rounds?limit=100") : .null

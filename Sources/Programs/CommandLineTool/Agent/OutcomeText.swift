@@ -1,5 +1,6 @@
 internal import JSONText
 internal import ProgramKit
+internal import SwarmOracleClient
 
 /// The parts that `agent show` and `explain` have in common.
 struct OutcomeText {
@@ -39,11 +40,15 @@ struct OutcomeText {
     let winner = OutcomeText.text(outcome["winner"]).map { "leading answer: \($0)" }
     let isPending = outcome["winner"] == nil && outcome["settled"] == .bool(false)
     let result = winner ?? (isPending ? "no verdict yet" : "too few answers for an outcome")
-    var lines = ["\(phase == "CLOSED" ? "CLOSED without consensus" : phase), \(result)"]
+    let hasMajority = outcome["conclusive"]?.bool ?? false
+    let closed = hasMajority ? "CLOSED by a majority" : "CLOSED without consensus"
+    var lines = ["\(phase == "CLOSED" ? closed : phase), \(result)"]
     if let isConclusive = outcome["conclusive"]?.bool {
-      lines.append(
-        isConclusive ? "conclusive" : "not conclusive: a faulty node could have chosen this outcome"
-      )
+      let respondents = (outcome["respondents"]?.array ?? []).compactMap(names.name)
+      lines.append(isConclusive ? "conclusive" : "not conclusive: \(Inconclusive.reason(outcome))")
+      if !respondents.isEmpty {
+        lines.append("respondents: " + respondents.joined(separator: ", "))
+      }
     }
     if let truth = OutcomeText.text(outcome["resolution"]?["value"]) {
       let aliases = (outcome["resolution"]?["aliases"]?.array ?? []).map(AgentList.cell)
@@ -62,6 +67,9 @@ struct OutcomeText {
     }
     if outcome["inferred"] == .bool(true) {
       lines.append("The leading group joins answers that are worded differently.")
+    }
+    if let count = outcome["guessed"]?.integer {
+      lines.append("\(count) of its answers joined it only by a guess, and make no consensus.")
     }
     if outcome["capChangedWinner"] == .bool(true) {
       lines.append("Without the cap on nodes or newcomers, another answer would lead.")

@@ -158,11 +158,11 @@ package struct ProgramAgent {
   }
 
   private mutating func submit(_ answer: ProgramAnswer, to question: String) throws {
-    if let reason = try client.submit(answer.body, to: question) {
-      report(.refused(question: question, reason: reason))
-    } else {
+    switch try client.submit(answer.body, to: question) {
+    case .rejected(let reason): report(.refused(question: question, reason: reason))
+    case .accepted(let resent):
       acceptedCount += 1
-      report(.answered(question: question, value: answer.displayText))
+      report(.answered(question: question, value: resent ?? answer.displayText))
     }
   }
 

@@ -104,10 +104,16 @@ enum VerifyProofCommand {
         ("phase", verdict.phase),
         ("answer", draft?["toolCalls"]?.compactText ?? draft?["content"]?.string ?? verdict.answer),
         ("supporters", "\(verdict.supporters) of \(verdict.electorate)"),
+        ("respondents", verdict.isOfRespondents ? Self.respondents(of: receipt.question) : nil),
         ("conclusive", verdict.isConclusive ? "yes" : "no"),
       ]
       lines = facts.compactMap { name, value in value.map { (name, $0) } }
       add(receipt.state)
+    }
+
+    private static func respondents(of question: QuestionPosting?) -> String {
+      question?.terms?.respondents.map(\.description).joined(separator: ", ")
+        ?? "chosen by the asker, and listed in the question, which this receipt omits"
     }
 
     private mutating func add(_ proof: LedgerProof, _ state: ProvenState) {
@@ -130,7 +136,7 @@ enum VerifyProofCommand {
         ("root", state.executedRoot.hexadecimal),
         ("certified by", "block \(state.block.height) of epoch \(state.block.epoch)"),
         ("signed by", "\(state.signers) of \(state.validators.count) validators"),
-        ("at", CalendarTime.text(milliseconds: state.timestamp)),
+        ("proved at", CalendarTime.text(milliseconds: state.timestamp)),
       ]
     }
 
@@ -170,6 +176,7 @@ enum VerifyProofCommand {
     private static func key(_ name: String) -> String {
       switch name {
       case "decided by": "decidedBy"
+      case "proved at": "at"
       case "issued by": "node"
       case "certified by": "vouchedBy"
       case "signed by": "signedBy"

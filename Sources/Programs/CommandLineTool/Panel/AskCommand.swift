@@ -1,10 +1,11 @@
-internal import Operations
-internal import ModelAgents
 internal import AnswerCore
 internal import Configuration
 internal import JSONText
+internal import ModelAgents
+internal import Operations
 internal import Platform
 internal import ProgramKit
+internal import SwarmOracleClient
 
 /// The `ask` command, which sends one question to a panel: a group of agents that is queried like
 /// one LLM.
@@ -95,7 +96,8 @@ enum AskCommand {
         return ExitStatus.success
       }
       throw WorkFailure(
-        "the answer is not conclusive: a faulty node could have chosen it; see --allow-inconclusive"
+        "the answer is not conclusive: \(Inconclusive.reason(consultation)); see"
+          + " --allow-inconclusive"
       )
     }
     let reason =
@@ -112,8 +114,10 @@ enum AskCommand {
       return line.prefix(excerptLength) + (line.count > excerptLength ? "…" : "")
     }
     let dissent = ((consultation["drafts"] ?? consultation["dissent"])?.array ?? []).map { group in
-      (group["agents"]?.array ?? []).compactMap(\.string).joined(separator: ", ") + ": "
-        + excerpt(group.nonNull("text") ?? group["value"])
+      // The summary names the values of a dissent, but not that of a withheld answer.
+      let fields = consultation["drafts"] == nil ? ["text", "value"] : ["value", "text"]
+      return (group["agents"]?.array ?? []).compactMap(\.string).joined(separator: ", ") + ": "
+        + excerpt(fields.compactMap(group.nonNull).first)
     }
     let facts: [(String, String?)] =
       [

@@ -33,15 +33,16 @@ struct PanelAccuracy {
       for consultation in page.prefix(limit - report.panel.questions) { report.add(consultation) }
       return report.panel.questions < limit
     }
-    var record: TrackRecordReport?
+    var records: [TrackRecordReport] = []
     do {
-      record = TrackRecordReport(json: try client.get("/v1/panels/\(home.name)/record"))
+      records = try TrackRecordReport.all(of: home.name, client)
     } catch let refusal as APIRefusal where refusal.status == 404 {
       // Nodes of earlier releases keep none.
     }
+    let shown = records.prefix(1) + records.dropFirst().filter { $0.truthCount > 0 }
     console.write(
-      arguments, report.json.merging(["record": record?.json]),
-      report.text(console) + (record.map { "\n" + $0.text(console) } ?? ""))
+      arguments, report.json.merging(["record": records.first?.json]),
+      report.text(console) + shown.map { "\n" + $0.text(console) }.joined())
     return ExitStatus.success
   }
 
@@ -112,7 +113,8 @@ struct PanelAccuracy {
     guard panel.questions > 0 else {
       return "no resolved questions; declare answers with ask --truth or panel resolve\n"
     }
-    return Self.memberColumns.table(of: [panel] + members).text(console) + "\n"
+    return "resolved questions of every kind, also those from before a calibration's restart\n\n"
+      + Self.memberColumns.table(of: [panel] + members).text(console) + "\n"
       + Self.columns("AGREEMENT").table(of: agreement).text(console)
   }
 }

@@ -14,17 +14,20 @@ struct PanelCalibration: Sendable {
     "panel calibrate", group: .panel, summary: "Learn weights and confidence from known answers",
     usage: "FILE",
     details: """
-      FILE is CSV or JSON Lines with the columns question and truth, and optionally type
-      or choices. Every member answers each question once. A confidence needs 100 truths,
-      and the last 1,000 count. Run it again to resume. Exits 1 if questions are left.
+      FILE is CSV or JSON Lines with the columns question or messages, and truth, or truths
+      for several accepted answers. It may have type, choices, system, context, tools and
+      response_format. Every member answers each question once. A confidence needs 100
+      truths of the request's kind: typed, chat, structured or tools. The last 1,000 count.
+      Run it again to resume. Exits 1 if questions are left.
       """,
     options: [
       .value(
         "type", "TYPE", choices: AnswerFormat.Kind.allCases.map(\.name) + ["chat"],
-        "the answer type (default: short); chat adds no instruction"),
+        "the answer type (default: short, or chat for messages); chat adds no instruction"),
       .value("choice", "TEXT", "an allowed answer to every question; may be repeated"),
       .value("concurrency", "N", "questions at once (default: 4)"),
       .value("limit", "N", "only the first N questions (default: 1000)"),
+      .flag("restart", "first discard the track record, as after changing a model or a truth"),
     ] + PanelHome.options,
     positionalMax: 1, examples: [.init("panel calibrate questions.csv", "the panel in ./swarm")]
   ) { try PanelCalibration($0, $1).run() }
@@ -44,7 +47,8 @@ struct PanelCalibration: Sendable {
   private let console: Console
   private let home: PanelHome
   private let questions: [CalibrationFile.Question]
-  private let members: JSONValue
+  /// The part of each idempotency key that is not the request.
+  private let scope: [UInt8]
   private let progress = Monitor(Progress())
 
   private init(_ arguments: ArgumentList, _ console: Console) throws {
@@ -52,16 +56,36 @@ struct PanelCalibration: Sendable {
     self.console = console
     home = try PanelHome(arguments)
     let file = try CalibrationFile(
-      arguments.argument(0, "FILE"), type: arguments.value("type") ?? "short",
+      arguments.argument(0, "FILE"), type: arguments.value("type"),
       choices: arguments.values("choice"))
+    for warning in file.warnings { console.error(ScreenText.sanitized("warning: \(warning)")) }
     questions = Array(
       file.questions.prefix(
         try arguments.integer("limit", in: 1...1_000_000, default: TrackRecord.samplesMax)))
     if questions.count < file.questions.count {
       console.error("using the first \(questions.count) of \(file.questions.count) questions")
     }
-    let ids = try home.client(arguments).get("/v1/panels/\(home.name)")["members"]?.array ?? []
-    members = .strings(ids.compactMap(\.string).sorted())
+    var panel = try home.client(arguments).get("/v1/panels/\(home.name)")
+    if arguments.has("restart") {
+      panel = try Self.restart(panel, named: home.name, home.client(arguments, asOwner: true))
+    }
+    let ids = (panel["members"]?.array ?? []).compactMap(\.string).sorted()
+    let calibration = panel["calibration"]?.integer ?? 0
+    scope = JSONValue.strings(ids + (calibration == 0 ? [] : ["\(calibration)"])).compact
+  }
+
+  /// Discards the track record, and returns the panel with its next calibration.
+  private static func restart(
+    _ panel: JSONValue, named name: String, _ owner: APIClient
+  ) throws -> JSONValue {
+    let kept = [
+      "members", "askers", "minimumAnswers", "decide", "rounds", "seconds", "heartbeatNodes",
+    ]
+    let definition = (panel.object ?? []).filter { kept.contains($0.key) && $0.value != [] }
+    let next = JSONValue.integer((panel["calibration"]?.integer ?? 0) + 1)
+    let body = JSONValue.object(definition).merging(["calibration": next])
+    _ = try owner.send("PUT", "/v1/panels/\(name)", body, key: APIClient.freshKey())
+    return panel.merging(["calibration": next])
   }
 
   private func run() throws -> Int32 {
@@ -69,18 +93,20 @@ struct PanelCalibration: Sendable {
       try work(home.client(arguments))
     }
     let done = progress.value
-    let record = TrackRecordReport(
-      json: try home.client(arguments).get("/v1/panels/\(home.name)/record"))
+    let kinds = Set(questions.map(\.kind))
+    let records = try TrackRecordReport.all(of: home.name, home.client(arguments)).filter {
+      $0.kind.map(kinds.contains) ?? true
+    }
     let left = questions.count - done.learned - done.resumed
     console.write(
       arguments,
       [
         "learned": .number(done.learned), "resumed": .number(done.resumed), "left": .number(left),
-        "record": record.json,
+        "record": records.first?.json ?? .null,
       ],
       "\(done.learned) questions asked, \(done.resumed) known from earlier runs\n\n"
-        + record.text(console))
-    let truthCount = record.json["truths"]?.integer ?? 0
+        + records.map { $0.text(console) }.joined(separator: "\n"))
+    let truthCount = records.reduce(0) { $0 + $1.truthCount }
     if truthCount < min(questions.count - left, TrackRecord.samplesMax) {
       console.error(
         "warning: questions that got only prose are not counted; use --type, or ask for a "
@@ -128,23 +154,25 @@ struct PanelCalibration: Sendable {
       "panel": .string(home.name), "decide": "adaptive", "askEveryone": .bool(true),
       "minConfidence": .number(0),
     ])
-    let key =
-      "calibrate-" + Blake2b.hash(members.compact + request.compact, .idempotency).hexadecimal
+    let key = "calibrate-" + Blake2b.hash(scope + request.compact, .idempotency).hexadecimal
     for attempt in 0..<Self.attemptsMax {
       let opened = try client.consult(request, key: "\(key)-\(attempt)")
       let view = try client.awaitConsultation(opened)
       let isResolved = view["correct"] != nil
-      if isResolved, let truth = view["truth"]?.string, truth != question.truth {
-        console.error(
-          ScreenText.sanitized(
-            "warning: line \(question.line): the truth stays '\(truth)'; a truth cannot be changed")
-        )
+      if isResolved, let truth = view["truth"]?.string, !question.truths.contains(truth) {
+        let warning = "line \(question.line): the truth stays '\(truth)'"
+        console.error(ScreenText.sanitized("warning: \(warning); to change it, use --restart"))
       }
       if isResolved { return false }
       if Self.isGradable(view) {
+        let aliases = Array(question.truths.dropFirst())
+        let truth = JSONValue.present([
+          "value": .string(question.truths[0]),
+          "aliases": aliases.isEmpty ? nil : .strings(aliases),
+        ])
         _ = try client.send(
-          "PUT", "/v1/consultations/\(try view.id(of: "the consultation"))/truth",
-          ["value": .string(question.truth)], retryPolicy: .standard(milliseconds: 15_000))
+          "PUT", "/v1/consultations/\(try view.id(of: "the consultation"))/truth", truth,
+          retryPolicy: .standard(milliseconds: 15_000))
         return true
       }
       // A consultation that had already ended is an earlier run's failure.

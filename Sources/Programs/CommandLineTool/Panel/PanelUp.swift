@@ -34,7 +34,7 @@ struct PanelUp {
       .value("token-file", "FILE", "the operator or admin token, if registration is closed"),
       .output,
     ]
-  /// The grace period of a new panel.
+  /// The default grace period of a panel that is not adaptive.
   private static let graceSeconds: Int64 = 8
 
   static func command(_ launcher: NodeLauncher) -> Subcommand {
@@ -232,13 +232,18 @@ struct PanelUp {
     var extended = body.merging([
       "heartbeatNodes": .number(arguments.has("member") ? nil : min(Set(nodes).count, 255))
     ])
-    do { _ = try owner.client.get(path) } catch let refusal as APIRefusal
+    var current: JSONValue?
+    do { current = try owner.client.get(path) } catch let refusal as APIRefusal
       where refusal.status == 404
     {
-      // For an adaptive panel it must also exceed the usual latency, or everyone would be asked.
-      let seconds = max(
-        Self.graceSeconds, body["decide"] == "adaptive" ? (body["seconds"]?.integer ?? 120) / 4 : 0)
-      extended = extended.merging(["graceSeconds": body["graceSeconds"] ?? .integer(seconds)])
+      current = nil
+    }
+    // Only a grace period that the user chose outlasts a change of the rule.
+    let hasDefaultGrace = current.map {
+      [Self.graceSeconds, Self.defaultGrace(of: $0)].contains($0["graceSeconds"]?.integer)
+    }
+    if body["graceSeconds"] == nil, hasDefaultGrace ?? true {
+      extended = extended.merging(["graceSeconds": .integer(Self.defaultGrace(of: body))])
     }
     do { _ = try owner.client.send("PUT", path, extended, key: APIClient.freshKey()) } catch let
       refusal as APIRefusal where refusal.status == 422 || refusal.kind == "not-ready"
@@ -246,6 +251,12 @@ struct PanelUp {
       // Until all nodes are upgraded, the panel does without the settings that nobody asked for.
       _ = try owner.client.send("PUT", path, body, key: APIClient.freshKey())
     }
+  }
+
+  /// For an adaptive panel it must also exceed the usual latency, or everyone would be asked.
+  private static func defaultGrace(of panel: JSONValue) -> Int64 {
+    let seconds = panel["seconds"]?.integer ?? Int64(PanelProcedure().seconds)
+    return max(graceSeconds, panel["decide"] == "adaptive" ? seconds / 4 : 0)
   }
 
   /// Returns the agent whose key is in a file, and registers it if necessary.

@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Operations
 internal import PanelCore
 internal import ProgramKit
 
@@ -15,8 +16,24 @@ struct TrackRecordReport {
   /// The response of the node.
   let json: JSONValue
 
+  /// The kind of request for which it vouches; `nil` at a node of release 0.9.
+  var kind: RequestKind? { RequestKind.allCases.first { $0.name == json["kind"]?.string } }
+
+  var truthCount: Int { Int(json["truths"]?.integer ?? 0) }
+
+  /// Returns a panel's track record for each kind of request, the one with the most truths first.
+  static func all(of panel: String, _ client: APIClient) throws -> [TrackRecordReport] {
+    let path = "/v1/panels/\(panel)/record"
+    let first = TrackRecordReport(json: try client.get(path))
+    guard let known = first.kind else { return [first] }
+    return try [first]
+      + RequestKind.allCases.filter { $0 != known }.map {
+        TrackRecordReport(json: try client.get("\(path)?kind=\($0.name)"))
+      }
+  }
+
   func text(_ console: Console) -> String {
-    let truths = Int(json["truths"]?.integer ?? 0)
+    let truths = truthCount
     guard truths > 0 else { return "no track record for these members; see panel calibrate\n" }
     let questions = ReportField<JSONValue>("questions", "QUESTIONS") {
       .number($0["questions"]?.integer)
@@ -35,7 +52,8 @@ struct TrackRecordReport {
         [
           questions,
           ReportField("confidence", "CONFIDENCE") {
-            .decimal($0["confidence"]?.fixedPoint(scale: 6).map { Double($0 / 10_000) / 100 }, 2)
+            let measured = $0["questions"]?.integer == 0 ? nil : $0["confidence"]
+            return .decimal(measured?.fixedPoint(scale: 6).map { Double($0 / 10_000) / 100 }, 2)
           },
         ]
       ),
@@ -45,6 +63,7 @@ struct TrackRecordReport {
     return
       "track record: \(truths) truth\(truths == 1 ? "" : "s")"
       + " for which everyone was asked\(missing)\n"
+      + (kind.map { "it vouches for requests of the kind \($0.name)\n" } ?? "")
       + tables.map { key, title, columns in
         let name = ReportField<JSONValue>("name", title, .left) {
           .text(ScreenText.sanitized($0["name"]?.string ?? ""))

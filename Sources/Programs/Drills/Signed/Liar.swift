@@ -171,6 +171,30 @@ struct Liar {
     return verdicts.count
   }
 
+  /// Omits each subset of five respondents, of which three agree in different words. Their group
+  /// is conclusive only if nobody is omitted.
+  func omitFromGroup() throws -> Int {
+    let asker = swarm.asker
+    let votes = Array(zip(swarm.agents, ["Oslo", "Oslo", "It is Oslo", "Rome", "Rome"]))
+    let subsets = 0..<(1 << votes.count)
+    let questions = subsets.map { _ in swarm.question(by: asker, respondents: swarm.agents) }
+    let statements = zip(subsets, questions).flatMap { subset, question in
+      let answers = votes.enumerated().filter { (subset >> $0.offset) & 1 == 1 }.map { _, vote in
+        swarm.sign(.answer(swarm.answer(vote.1, to: question, by: vote.0)), by: vote.0)
+      }
+      return [swarm.sign(.ask(question), by: asker)] + answers + [closing(question, by: asker)]
+    }
+    try relay(statements)
+    for (subset, question) in zip(subsets, questions) {
+      let verdict = try swarm.awaitVerdict(on: question.question.bytes)
+      let isComplete = subset == subsets.last
+      guard verdict.isOfRespondents, verdict.electorate == votes.count,
+        verdict.isConclusive == isComplete, !isComplete || verdict.answer == "Oslo"
+      else { throw WorkFailure("subset \(subset) of the respondents got \(verdict)") }
+    }
+    return subsets.count
+  }
+
   /// Expires everything, evicts a host, terminates the swarm, and orders its genesis again. The
   /// tokens stand for Raft, in which any member can commit any command.
   func control(evicting victim: String, operatorToken: String) throws -> Int {

@@ -120,7 +120,9 @@ struct LieChecker: Sendable {
         case .forge: return try liar.forge()
         case .replay: return try liar.replay()
         case .swap: return try liar.swap()
-        case .omit: return try liar.omit(from: .question) + liar.omit(from: .consultation)
+        case .omit:
+          return try liar.omit(from: .question) + liar.omitFromGroup()
+            + liar.omit(from: .consultation)
         case .control:
           try swarm.retry("the blocks", compareBlocks)
           return try liar.control(evicting: nodes[honest[0]].id, operatorToken: operatorToken)

@@ -36,9 +36,12 @@ extension SignedSwarm {
     )
   }
 
-  func question(by author: AgentKey) -> QuestionPosting {
+  /// Returns a new question. One with respondents also groups answers in other words.
+  func question(by author: AgentKey, respondents: [AgentKey] = []) -> QuestionPosting {
+    let form = respondents.isEmpty ? Self.form : Self.form.lenient
     var posting = QuestionPosting(
-      terms: QuestionTerms(Self.form, policy: QuestionPolicy(boundsWeights: true)))
+      terms: QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true)))
+    posting.terms?.respondents = respondents.map(\.agent).sorted()
     posting.asker = author.agent
     posting.text = APIClient.freshKey()
     posting.minimumAnswers = 1
@@ -49,7 +52,7 @@ extension SignedSwarm {
 
   func answer(_ value: String, to question: QuestionPosting, by author: AgentKey) -> AnswerPosting {
     AnswerPosting(
-      question: question.question, agent: author.agent, form: Self.form, value: value,
+      question: question.question, agent: author.agent, form: question.form, value: value,
       content: "The answer is \(value).", reasoning: "A drill needs no reasons.",
       confidenceMillionths: 900_000, stakeMillionths: 0)
   }

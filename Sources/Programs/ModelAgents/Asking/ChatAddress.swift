@@ -10,6 +10,11 @@ package struct ChatAddress: Hashable, Sendable, CustomStringConvertible {
   /// Whether the URL uses TLS.
   package var isEncrypted: Bool { description.hasPrefix("https:") }
 
+  /// The URL of the Responses API on the same server.
+  var responsesURL: String {
+    description.replacing("/chat/completions", with: "/responses", maxReplacements: 1)
+  }
+
   /// Whether the server is OpenAI's own.
   package var isOpenAI: Bool {
     ["https://api.openai.com/", "https://api.openai.com:443/"].contains(

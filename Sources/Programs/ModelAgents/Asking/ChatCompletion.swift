@@ -1,6 +1,7 @@
-internal import Primitives
-internal import Operations
 internal import JSONText
+internal import Operations
+internal import Primitives
+internal import Replies
 
 /// A model's reply, and how it ended.
 struct ChatCompletion {
@@ -129,7 +130,8 @@ enum ServerMessage {
     }
     let tags = [error?["param"], detail?["loc"]?.array?.last, code].compactMap { $0?.string }
       .filter { !text.contains($0) }.map { " (\(line($0, redacting: secret)))" }
-    return (text.hasPrefix("<") ? "a web page" : text.isEmpty ? "no message" : text) + tags.joined()
+    let isPage = text.hasPrefix("<") && text.dropFirst().first?.isNumber != true
+    return (isPage ? "a web page" : text.isEmpty ? "no message" : text) + tags.joined()
   }
 
   /// Extracts a machine-readable code, such as `content_filter`.

@@ -110,6 +110,29 @@ package struct ChatRequest: Sendable {
     messages = folded
   }
 
+  /// Moves the images that tools have returned into a user message after the results, since a tool
+  /// message may have only text.
+  mutating func moveToolImages() {
+    var moved: [JSONValue] = []
+    var images: [JSONValue] = []
+    for (index, message) in messages.enumerated() {
+      let content = message["role"] == "tool" ? message["content"] : nil
+      if let content, !content.images.isEmpty {
+        images += content.images
+        moved.append(message.merging(["content": .string(content.textWithoutImages)]))
+      } else {
+        moved.append(message)
+      }
+      guard !images.isEmpty, messages.dropFirst(index + 1).first?["role"] != "tool" else {
+        continue
+      }
+      let caption: JSONValue = "The images that the tools have returned:"
+      moved.append(["role": "user", "content": .array(caption.parts + images)])
+      images = []
+    }
+    messages = moved
+  }
+
   /// Forbids tool calls. The definitions stay after an earlier call, since some servers need them.
   mutating func withholdTools() {
     let areNeeded = fields["tools"] != nil && messages.contains { $0["tool_calls"] != nil }

@@ -1,10 +1,11 @@
-internal import Operations
 internal import Configuration
 package import HTTPClient
 internal import JSONText
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import ProgramKit
+internal import Replies
 
 /// The requests that one task makes to a model: adapted to its server, and within its budget.
 package final class ModelSession {
@@ -15,10 +16,11 @@ package final class ModelSession {
   /// Conservative ratios for estimates.
   static let bytesPerToken = 3
   private static let millisecondsPerToken = 4
+  private static let optionalMillisecondsMax = 60_000
 
   private let model: ChatModel
   private let connection: HTTPConnection
-  private let deadline: Int
+  private var deadline: Int
   /// Waits before a retry; returns `false` to give up.
   var shouldRetry: (ModelFault) -> Bool = { _ in false }
   /// The tokens that the server has reported.
@@ -41,21 +43,28 @@ package final class ModelSession {
   /// `false` if the server says that the model cannot call tools.
   @discardableResult
   package func probe() throws(ModelFault) -> Bool {
-    let function: JSONValue = [
-      "name": "noop", "description": "Does nothing.",
-      "parameters": ["type": "object", "properties": [:]],
-    ]
-    var request = ChatRequest(user: "Say OK.")
-    request.fields = ["tools": [["type": "function", "function": function]]]
-    guard let fault = fault(probing: request) else { return true }
+    guard let fault = fault(probing: Self.toolProbe) else { return true }
     if fault.isTimeout { throw fault }
     if let other = self.fault(probing: ChatRequest(user: "Say OK.")) { throw other }
     let text = fault.description.lowercased()
     return !(text.contains("tool") && ["support", "require"].contains(where: text.contains))
   }
 
-  /// Learns the server's dialect from a request that no asker has influenced.
-  func learnDialect() {
+  private static var toolProbe: ChatRequest {
+    let function: JSONValue = [
+      "name": "noop", "description": "Does nothing.",
+      "parameters": ["type": "object", "properties": [:]],
+    ]
+    var request = ChatRequest(user: "Say OK.")
+    request.fields = ["tools": [["type": "function", "function": function]]]
+    return request
+  }
+
+  /// Learns the server's dialect from requests that no asker has influenced.
+  func learnDialect(suspecting workarounds: ServerDialect) {
+    if !workarounds.isDisjoint(with: [.responsesAPI, .toolsWithoutReasoning]) {
+      _ = fault(probing: Self.toolProbe)
+    }
     var request = ChatRequest(user: "Say OK.")
     request.instruct("Reply in JSON.")
     request.expect("probe", ["reply": ChatPrompt.text])
@@ -93,6 +102,20 @@ package final class ModelSession {
           .joined(separator: " "))
       return try read(try complete(retry))
     }
+  }
+
+  /// Sends a request that the task can do without: once, and within half of the remaining time.
+  func askOnce(_ request: ChatRequest) throws(ModelFault) -> String? {
+    let saved = (deadline: deadline, shouldRetry: shouldRetry)
+    defer {
+      deadline = saved.deadline
+      shouldRetry = saved.shouldRetry
+    }
+    let now = SystemClock.milliseconds
+    deadline = now + min((deadline - now) / 2, Self.optionalMillisecondsMax)
+    shouldRetry = { _ in false }
+    let reply = try complete(request)
+    return reply.isTruncated ? nil : reply.text
   }
 
   private func complete(_ original: ChatRequest) throws(ModelFault) -> ChatCompletion {
@@ -147,19 +170,22 @@ package final class ModelSession {
         var completion = try metered(request, limit: outputLimit) {
           cappedRequest throws(ModelFault) in
           body = dialect.render(cappedRequest)
-          return try send(body)
+          return try send(body, asResponse: dialect.usesResponsesAPI)
         }
         if servesAskers {
           unconfirmed.formUnion(workarounds)
         } else {
           model.dialect.update { [workarounds] in $0.formUnion(workarounds) }
         }
-        if dialect.contains(.noStop) { completion.stop(at: request.fields["stop"]) }
+        if dialect.contains(.noStop) || dialect.usesResponsesAPI {
+          completion.stop(at: request.fields["stop"])
+        }
         return completion
       } catch {
-        guard case .refused(let status, let message, _) = error, status == 400 || status == 422,
-          let workaround = Self.workaround(
-            for: message, to: body, outputLimit: outputLimit, isBudgeted: isBudgeted),
+        guard case .refused(let status, let message, _) = error,
+          let workaround = dialect.otherEndpoint(after: status, message, to: body)
+            ?? Self.workaround(
+              after: status, message, to: body, outputLimit: outputLimit, isBudgeted: isBudgeted),
           !dialect.contains(workaround)
         else {
           if shouldRetry(error) { continue }
@@ -176,8 +202,9 @@ package final class ModelSession {
   /// Returns the workaround for a server's error message; `nil` if it would not change the limit
   /// that the server refused.
   private static func workaround(
-    for message: String, to body: JSONValue, outputLimit: Int?, isBudgeted: Bool
+    after status: Int, _ message: String, to body: JSONValue, outputLimit: Int?, isBudgeted: Bool
   ) -> ServerDialect? {
+    guard status == 400 || status == 422 else { return nil }
     var workaround = ServerDialect.workaround(for: message, to: body)
     // A budget needs a limit on every request.
     if workaround == .noTokenLimit, isBudgeted { workaround = .lowTokenLimit }
@@ -226,12 +253,14 @@ package final class ModelSession {
     }
   }
 
-  private func send(_ body: JSONValue) throws(ModelFault) -> ChatCompletion {
+  private func send(_ body: JSONValue, asResponse: Bool) throws(ModelFault) -> ChatCompletion {
+    let address = model.source.address
     let response: HTTPClientResponse
     do throws(HTTPClientError) {
       response = try connection.send(
-        method: "POST", url: model.source.address.description, headers: model.headers,
-        body: body.compact,
+        method: "POST", url: asResponse ? address.responsesURL : address.description,
+        headers: model.headers,
+        body: (asResponse ? ResponsesAPI.request(from: body) : body).compact,
         timeoutMilliseconds: max(
           1, min(model.timeoutMilliseconds, deadline - SystemClock.milliseconds)))
     } catch {
@@ -240,7 +269,8 @@ package final class ModelSession {
     // If the server echoes the key, it must not be printed or stored.
     let secret = model.source.key.flatMap { $0.count >= 8 ? $0 : nil }
     guard !(200..<300).contains(response.status) else {
-      return try ChatCompletion(response.body, redacting: secret)
+      let completion = asResponse ? ResponsesAPI.completion(from: response.body) : response.body
+      return try ChatCompletion(completion, redacting: secret)
     }
     errorCode = ServerMessage.code(response.body).flatMap { $0 == secret ? nil : $0 }
     var message = ServerMessage.text(response.body, redacting: secret)

@@ -4,7 +4,7 @@ internal import JSONText
 
 /// The workarounds that a server requires: its deviations from a standard OpenAI request.
 struct ServerDialect: OptionSet, Sendable {
-  let rawValue: UInt16
+  let rawValue: UInt32
 
   static let completionTokens = ServerDialect(rawValue: 1)
   static let noTokenLimit = ServerDialect(rawValue: 2)
@@ -20,10 +20,28 @@ struct ServerDialect: OptionSet, Sendable {
   static let shortCallIDs = ServerDialect(rawValue: 2_048)
   static let noEffort = ServerDialect(rawValue: 4_096)
   static let lowTokenLimit = ServerDialect(rawValue: 8_192)
+  static let responsesAPI = ServerDialect(rawValue: 1 << 14)
+  /// The effort `none` with tools, for a gateway that does not offer the Responses API.
+  static let toolsWithoutReasoning = ServerDialect(rawValue: 1 << 15)
+  static let unforcedTools = ServerDialect(rawValue: 1 << 16)
   /// The workarounds that `ModelSession.learnDialect` can find.
   static let probed: ServerDialect = [
-    .completionTokens, .noTemperature, .noSchema, .noFormat, .noSystemRole,
+    .completionTokens, .noTemperature, .noSchema, .noFormat, .noSystemRole, .responsesAPI,
+    .toolsWithoutReasoning,
   ]
+
+  var usesResponsesAPI: Bool { contains(.responsesAPI) && !contains(.toolsWithoutReasoning) }
+
+  /// Returns the workaround that moves a rejected request to the Responses API, or back from it.
+  func otherEndpoint(after status: Int, _ message: String, to request: JSONValue) -> ServerDialect?
+  {
+    if usesResponsesAPI {
+      let isMissing = [404, 405, 501].contains(status)
+      return isMissing && request["tools"] != nil ? .toolsWithoutReasoning : nil
+    }
+    let isNamed = ["v1/responses", "responses api"].contains(where: message.lowercased().contains)
+    return isNamed && [400, 404, 422].contains(status) ? .responsesAPI : nil
+  }
 
   /// The workaround for each phrase in an error message, regardless of the request.
   private static let phrases: KeyValuePairs<String, ServerDialect> = [
@@ -40,6 +58,7 @@ struct ServerDialect: OptionSet, Sendable {
       return .completionTokens
     }
     if request["temperature"] != nil, mentions(["temperature"]) { return .noTemperature }
+    if forcesTool(request), mentions(["tool_choice", "tool choice"]) { return .unforcedTools }
     if request["reasoning_effort"] != nil,
       mentions(["effort", "support thinking", "support reasoning"])
     {
@@ -55,12 +74,29 @@ struct ServerDialect: OptionSet, Sendable {
       return format["type"] == "json_schema" ? .noSchema : .noFormat
     }
     // The limit exceeds the model's, or leaves too few tokens for the prompt.
-    if mentions(["max_tokens", "max_completion_tokens", "max_new_tokens", "in the completion"]) {
+    if mentions([
+      "max_tokens", "max_completion_tokens", "max_output_tokens", "max_new_tokens",
+      "in the completion",
+    ]) {
       return request["max_tokens"] != nil && mentions(["unsupported", "not supported"])
         ? .completionTokens : .noTokenLimit
     }
-    return mentions(["system role", "'system'", "developer instruction", "roles must alternate"])
-      ? .noSystemRole : []
+    if mentions(["system role", "'system'", "developer instruction", "roles must alternate"]) {
+      return .noSystemRole
+    }
+    return mentions(["tool", "function call"]) ? plainerToolRequest(than: request) : []
+  }
+
+  /// Returns the next step toward a plain request with tools, whatever words the server has for
+  /// what it rejects. The node still checks the reply against the asker's request.
+  private static func plainerToolRequest(than request: JSONValue) -> ServerDialect {
+    guard request["tools"] != nil else { return [] }
+    if forcesTool(request) { return .unforcedTools }
+    return request["response_format"] == nil ? [] : .noFormat
+  }
+
+  private static func forcesTool(_ request: JSONValue) -> Bool {
+    request["tool_choice"] == "required" || request["tool_choice"]?.object != nil
   }
 
   /// Whether later requests need this workaround too. False if only the rejected request's length
@@ -71,7 +107,8 @@ struct ServerDialect: OptionSet, Sendable {
       return !hasOwnLimit && !text.contains("context")
     }
     return isDisjoint(with: [.noSchema, .noFormat])
-      || !["invalid schema", "the word 'json'", "tool"].contains(where: text.contains)
+      || !["invalid schema", "the word 'json'", "tool", "function call"].contains(
+        where: text.contains)
   }
 
   /// Returns the fields of a request, with its messages, in this dialect.
@@ -82,15 +119,22 @@ struct ServerDialect: OptionSet, Sendable {
       request.stateFormat()
       format = contains(.noFormat) ? nil : ["type": "json_object"]
     }
+    if contains(.unforcedTools), Self.forcesTool(request.fields) {
+      request.instruct("Reply by calling a tool.")
+      request.fields = request.fields.merging(["tool_choice": "auto"])
+    }
+    request.moveToolImages()
     if !isDisjoint(with: [.noSystemRole, .oneSystemMessage]) {
       request.foldSystemMessages(keepingFirst: !contains(.noSystemRole))
     }
     let fields = request.fields
     let limit = contains(.noTokenLimit) ? nil : fields["max_tokens"]
+    let skipsReasoning = contains(.toolsWithoutReasoning) && fields["tools"] != nil
+    let effort = skipsReasoning ? "none" : fields["reasoning_effort"]
     return fields.merging([
       "messages": .array(request.messages.map(render)),
       "stop": contains(.noStop) ? nil : fields["stop"], "response_format": format,
-      "reasoning_effort": contains(.noEffort) ? nil : fields["reasoning_effort"],
+      "reasoning_effort": contains(.noEffort) ? nil : effort,
       "temperature": contains(.noTemperature) ? nil : fields["temperature"],
       "max_tokens": contains(.completionTokens) ? nil : limit,
       "max_completion_tokens": contains(.completionTokens) ? limit : nil,

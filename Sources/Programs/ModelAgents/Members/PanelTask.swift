@@ -1,7 +1,8 @@
-internal import Operations
 internal import Configuration
 internal import JSONText
+internal import Operations
 internal import ProgramKit
+internal import Replies
 
 /// One step of a consultation (a question to a panel). It builds the model request, and converts
 /// the reply to the member's contribution.
@@ -65,6 +66,15 @@ struct PanelTask {
     case "ranking", "reviewing": try ballot(reply)
     default: try draft(reply)
     }
+  }
+
+  /// Returns the call that finds the value of a chat reply, if the panel wants one and it has none.
+  func derivation(for contribution: JSONValue) -> ValueDerivation? {
+    let hasValue = contribution["value"]?.string.map(ReplyText.isShort) ?? false
+    guard json["derive"]?.bool ?? false, !wantsJSON, typedQuestion == nil, !hasValue,
+      contribution["toolCalls"] == nil, let reply = contribution["content"]?.string
+    else { return nil }
+    return ValueDerivation(reply: reply, question: question)
   }
 
   // MARK: Drafts

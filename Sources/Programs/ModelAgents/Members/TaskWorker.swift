@@ -1,10 +1,11 @@
-internal import Operations
 internal import Crypto
 internal import HTTPClient
 internal import JSONText
+internal import Operations
 internal import Platform
 internal import Primitives
 internal import ProgramKit
+internal import Replies
 
 /// A worker that performs a panel member's tasks on one thread, with its own connections.
 /// A member without a usable reply passes: it skips the step and reports the cause. Submitting
@@ -49,7 +50,8 @@ struct TaskWorker {
         try pass(job, fault, session)
       }
       if queue.claimProbe(for: session.unconfirmed) {
-        ModelSession(settings.model, over: connection, timeoutMilliseconds: 30_000).learnDialect()
+        ModelSession(settings.model, over: connection, timeoutMilliseconds: 30_000)
+          .learnDialect(suspecting: session.unconfirmed)
       }
     } catch is Interruption {
       return
@@ -148,7 +150,10 @@ struct TaskWorker {
     }
     let outcome = Result { () throws(ModelFault) in
       try session.ask(request) { reply throws(ModelFault) -> Result<Void, any Error> in
-        let body = try task.contribution(reply)
+        var body = try task.contribution(reply)
+        if let derivation = task.derivation(for: body) {
+          body = body.merging(["value": .text(try value(by: derivation, session))])
+        }
         let result = Result { try submit(body, job, session) }
         if case .failure(let refusal as APIRefusal) = result,
           [400, 413, 422].contains(refusal.status)
@@ -162,6 +167,19 @@ struct TaskWorker {
     try outcome.get().get()
     report(.contributed(question: job.consultation, phase: task.json["phase"]?.string ?? ""))
     return nil
+  }
+
+  /// A draft counts without a value if the call fails. But a signing member gives up after a
+  /// timeout, which a node can cause by stating an early deadline.
+  private func value(by derivation: ValueDerivation, _ session: ModelSession) throws(ModelFault)
+    -> String?
+  {
+    do {
+      return try session.askOnce(derivation.request).flatMap(derivation.value)
+    } catch {
+      if client.agentKey != nil, error.isTimeout { throw error }
+      return nil
+    }
   }
 
   private func submit(_ body: JSONValue, _ job: PanelJob, _ session: ModelSession) throws {

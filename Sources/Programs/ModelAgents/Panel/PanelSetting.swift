@@ -4,7 +4,7 @@ package import ProgramKit
 
 /// A field of a panel's definition, as a settings file and the command line give it.
 package struct PanelSetting: Sendable {
-  private enum Kind { case choice, integer(ClosedRange<UInt64>), probability }
+  private enum Kind { case choice, integer(ClosedRange<UInt64>), probability, pointers }
 
   /// The settings that one question can override.
   package static let ofQuestions = [
@@ -53,6 +53,16 @@ package struct PanelSetting: Sendable {
         .value(
           "usage", "SCOPE", choices: ["total", "draft"],
           "tokens that a completion reports: total (default) or draft")),
+      Self(
+        "derive", .choice,
+        .value(
+          "derive", "STATE", choices: ["on", "off"],
+          "a second call for each reply's short answer (a new panel's default: on)")),
+      Self(
+        "compare", .pointers,
+        .value(
+          "compare", "POINTER", "a JSON field to compare, such as /verdict, or all; may be repeated"
+        )),
     ]
 
   let key: String
@@ -70,7 +80,9 @@ package struct PanelSetting: Sendable {
     -> JSONValue
   {
     try all.reduce(defaults) { fields, setting in
-      guard let text = arguments.value(setting.option.name) else { return fields }
+      let values = arguments.values(setting.option.name)
+      guard var text = values.last else { return fields }
+      if case .pointers = setting.kind { text = values.joined(separator: ",") }
       guard let value = setting.parse(text) else {
         throw UsageError("--\(setting.option.name) is '\(text)': \(setting.expectation)")
       }
@@ -88,7 +100,16 @@ package struct PanelSetting: Sendable {
       Double(text).flatMap {
         (0...1).contains($0) ? .fixedPoint(Int64(($0 * 1e6).rounded()), scale: 6) : nil
       }
+    case .pointers: Self.pointers(in: text)
     }
+  }
+
+  private static func pointers(in text: String) -> JSONValue? {
+    if text == "all" { return [] }
+    let list =
+      JSONValue(parsing: text)?.array
+      ?? text.split(separator: /,\s*(?=\/)/).map { .string(String($0)) }
+    return list.allSatisfy { $0.string?.first == "/" } ? .array(list) : nil
   }
 
   var expectation: String {
@@ -97,6 +118,7 @@ package struct PanelSetting: Sendable {
     case .integer(let range):
       "expected a whole number from \(range.lowerBound) to \(range.upperBound)"
     case .probability: "expected a number from 0 to 1"
+    case .pointers: "expected JSON pointers such as /verdict, or all"
     }
   }
 }

@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import Replies
 
 /// A parser that matches a text to a choice: by the nodes' rules, by its number or letter in the
 /// list shown to the model, or by both.

@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import JSONText
 internal import Operations
 package import ProgramKit
+internal import Replies
 
 /// A parser that extracts the answer to a question from an LLM's reply.
 ///
@@ -66,7 +67,7 @@ package struct ReplyReader {
   /// Parses the answer from an object's fields.
   private func answer(_ fields: [LooseField]) throws(ModelFault) -> ProgramAnswer {
     let text = { (keys: [String]) in fields.first { keys.contains($0.key) }?.text }
-    var answer = try answer(text(ReplyReader.answerKeys) ?? "")
+    var answer = try answer(text(ReplyReader.answerKeys) ?? "", isField: true)
     let reasoning = ReplyText.bare(text(["reasoning"]) ?? "")
     if !reasoning.isEmpty {
       answer.reasoning = String(
@@ -85,7 +86,8 @@ package struct ReplyReader {
     return answer
   }
 
-  private func answer(_ text: String) throws(ModelFault) -> ProgramAnswer {
+  /// Parses an answer. Markup is dropped from prose, but may be the answer in a field: `__init__`.
+  private func answer(_ text: String, isField: Bool = false) throws(ModelFault) -> ProgramAnswer {
     if let choices {
       if let choice = choices.choice(text) { return ProgramAnswer(value: choice) }
       let bare = ReplyText.bare(text)
@@ -99,6 +101,7 @@ package struct ReplyReader {
     if type.kind == .exact, !text.isEmpty { return ProgramAnswer(text: text) }
     let bare = ReplyText.bare(text)
     guard !ReplyText.isEvasion(bare) else { throw .noAnswer }
+    if isField { return ProgramAnswer(text: ReplyText.withoutControls(text)) }
     // Drop a period that ends a sentence, but not one that ends an abbreviation.
     let isSentence = bare.last == "." && bare.firstIndex(of: ".") == bare.indices.last
     return ProgramAnswer(text: isSentence ? String(bare.dropLast()) : bare)

@@ -1,6 +1,7 @@
 internal import JSONText
 internal import Platform
 internal import ProgramKit
+internal import Replies
 
 /// The settings of a model agent's long-term memory.
 package struct MemorySettings: Hashable, Sendable {

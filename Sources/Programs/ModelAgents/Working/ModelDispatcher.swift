@@ -145,13 +145,13 @@ struct ModelDispatcher {
     while let completion = unsent.first {
       let question = completion.work.questionID
       if let submission = completion.submission {
-        let refusals = try submission.writes.map {
+        let results = try submission.writes.map {
           try nodes.submit($0.body, to: question, list: $0.list)
         }
-        if case let reason?? = refusals.last {
-          report(.refused(question: question, reason: reason))
-        } else {
-          report(.answered(question: question, submission.answer))
+        switch results.last ?? .accepted(resent: nil) {
+        case .rejected(let reason): report(.refused(question: question, reason: reason))
+        case .accepted(let resent):
+          report(.answered(question: question, resent.map { .init(text: $0) } ?? submission.answer))
         }
         // A retry of the vote must not repeat these writes.
         unsent[0].submission = nil

@@ -69,21 +69,19 @@ package final class QuestionClient {
     }
   }
 
-  /// Posts to one of a question's lists. Returns the reason if the node rejects the write
-  /// permanently, such as a duplicate or a closed question. Throws on retryable and authorization
-  /// errors.
+  /// Posts to one of a question's lists. A permanent rejection, such as a duplicate or a closed
+  /// question, is a result. Throws on retryable and authorization errors.
   package func submit(_ body: JSONValue, to question: String, list: String = "answers") throws
-    -> String?
+    -> Submitted
   {
     let path = "/v1/questions/\(question)/\(list)?consistency=\(settings.consistency)"
     do {
-      _ = try client.post(path, body)
-      return nil
+      return .accepted(resent: try client.post(path, body)["resent"]?.string)
     } catch let refusal as APIRefusal where (400..<500).contains(refusal.status) {
       guard refusal.status != 401 && refusal.status != 403 && refusal.status != 429 else {
         throw refusal
       }
-      return refusal.detail
+      return .rejected(reason: refusal.detail)
     }
   }
 
@@ -98,4 +96,12 @@ package final class QuestionClient {
       // The agent is not among the question's respondents.
     }
   }
+}
+
+/// The node's response to an answer or a debate message.
+package enum Submitted: Sendable {
+  /// It counts, unless a signing client has sent the answer that it had saved earlier.
+  case accepted(resent: String?)
+  /// It does not count.
+  case rejected(reason: String)
 }

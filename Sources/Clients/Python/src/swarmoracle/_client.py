@@ -142,7 +142,7 @@ class _Client:
         result = model(reply) if issubclass(model, Model) else cast(T, reply)
         is_doubtful = reply.get("conclusive") is False and (reply.get("winner") or reply.get("answer"))
         if is_doubtful and method != "PUT" and not self.allow_inconclusive:
-            error = Inconclusive("the outcome is not conclusive: a faulty node could have chosen it")
+            error = Inconclusive.of_counts(reply["supporters"], reply["electorate"])
             error.result = result
             raise error
         return result

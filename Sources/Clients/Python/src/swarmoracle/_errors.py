@@ -59,6 +59,12 @@ class Inconclusive(SwarmOracleError, kind="inconclusive"):
     result: Any = None
     """What the call would have returned."""
 
+    @classmethod
+    def of_counts(cls, supporters: int, electorate: int) -> Inconclusive:
+        needed = electorate // 2 + 1
+        reason = f"and {needed} are needed" if supporters < needed else "but a faulty node could have chosen it"
+        return cls(f"the outcome is not conclusive: {supporters} of {electorate} support it, {reason}")
+
 
 class Unreachable(SwarmOracleError):
     """No node responded before the timeout."""

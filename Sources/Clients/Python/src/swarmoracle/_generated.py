@@ -980,17 +980,23 @@ class TentativeOutcome(Model):
     refused_because: str | None
     """The reason why the ledger rejected the question."""
     winner: str | None
-    """The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block."""
+    """The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block, or the conclusive one."""
     reestimated: bool | None
     """True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records."""
     cap_changed_winner: bool | None
     """Whether another answer would lead without the cap on one node's agents or on newcomers."""
     inferred: bool | None
     """True if the leading group joins answers that are worded differently."""
+    guessed: int | None
+    """The answers that joined the leading group only by a guess. They make no consensus."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
+    supporters: int | None
+    """In a signed swarm, the self-signing agents whose first answer is the winner."""
+    electorate: int | None
+    """In a signed swarm, the number of agents of which a verdict needs more than half."""
     as_of: TentativeOutcomeAsOf
     state: Literal["decided", "insufficient"]
     """Deprecated: use phase and winner. Whether enough answers count for an outcome."""
@@ -1102,10 +1108,16 @@ class FinalOutcome(Model):
     """Whether another answer would lead without the cap on one node's agents or on newcomers."""
     inferred: bool | None
     """True if the leading group joins answers that are worded differently."""
+    guessed: int | None
+    """The answers that joined the leading group only by a guess. They make no consensus."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
+    supporters: int | None
+    """In a signed swarm, the self-signing agents whose first answer is the winner."""
+    electorate: int | None
+    """In a signed swarm, the number of agents of which a verdict needs more than half."""
 
     _shapes = {"resolution": "Resolution", "asOf": "FinalOutcomeAsOf", "certainty": "Certainty", "numeric": "NumericEstimate"}
 
@@ -1147,17 +1159,23 @@ class Explanation(Model):
     refused_because: str | None
     """The reason why the ledger rejected the question."""
     winner: str | None
-    """The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block."""
+    """The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block, or the conclusive one."""
     reestimated: bool | None
     """True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records."""
     cap_changed_winner: bool | None
     """Whether another answer would lead without the cap on one node's agents or on newcomers."""
     inferred: bool | None
     """True if the leading group joins answers that are worded differently."""
+    guessed: int | None
+    """The answers that joined the leading group only by a guess. They make no consensus."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
+    supporters: int | None
+    """In a signed swarm, the self-signing agents whose first answer is the winner."""
+    electorate: int | None
+    """In a signed swarm, the number of agents of which a verdict needs more than half."""
     as_of: ExplanationAsOf
     resolution: Resolution | None
     """The ground truth; null until it is declared."""
@@ -2750,6 +2768,7 @@ class SettingsSettings(Model):
     retention_seconds: int | None
     failure_tolerance: int | None
     retention_scope: Literal["questions", "all"] | None
+    matching: Literal["lenient", "strict"] | None
     backup_recipients: list[str]
 
 
@@ -2769,7 +2788,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "matching", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -3289,6 +3308,9 @@ class Panel(Model):
     on_truncation: str
     usage: str
     heartbeat_nodes: int
+    derive: str | None
+    compare: list[str] | None
+    calibration: int | None
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -3331,6 +3353,9 @@ class PanelEntry(Model):
     on_truncation: str
     usage: str
     heartbeat_nodes: int
+    derive: str | None
+    compare: list[str] | None
+    calibration: int | None
 
 
 class PanelDeleted(Model):
@@ -3351,6 +3376,8 @@ class PanelDeleted(Model):
 class PanelTrackRecord(Model):
     truths: int
     """The resolved consultations that asked all current members."""
+    kind: Literal["typed", "chat", "structured", "tools"] | None
+    """The kind of request for which it vouches."""
     members: list[PanelMemberRecord]
     strategies: list[PanelStrategyRecord]
     """Five-fold cross-validated replays of ways to decide."""
@@ -3418,12 +3445,18 @@ class Consultation(Model):
     truth: str | None
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
+    supporters: int | None
+    """In a signed swarm, the self-signing agents whose first answer is the winner."""
+    electorate: int | None
+    """In a signed swarm, the number of agents of which a verdict needs more than half."""
     confidence: float | None
     """The share of past answers with this agreement that were right."""
     confidence_count: int | None
     """The number of those answers."""
     fields: Any
     """The number of drafts that share each compared field."""
+    unmatched: list[str] | None
+    """The pointers of compare that match in no draft."""
     drafts: list[Dissent] | None
     """In place of an answer below minConfidence, all answers."""
     cause: Literal["contextLength", "tokenLimit", "rateLimited", "unavailable", "refused", "filtered", "invalid", "timeout", "blocked", "other", "cancelled"] | None
@@ -3574,6 +3607,8 @@ class PanelTask(Model):
     """The member's draft, in a debate or synthesis."""
     candidates: list[Draft]
     """The drafts to criticize, score or merge."""
+    derive: bool | None
+    """True if the panel wants a value with each chat reply that has a short answer."""
     reviews: list[BallotReason]
     """In a synthesis, the reasons of the ballots."""
     texts: list[ReceiptText] | None
@@ -6514,7 +6549,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison"],
         key: str,
         *,
         format: int | None = None,
@@ -6973,7 +7008,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "matching", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -7554,6 +7589,9 @@ class PanelsResource(Resource):
         on_truncation: Literal["finish", "error"] | None = None,
         usage: Literal["total", "draft"] | None = None,
         heartbeat_nodes: int | None = None,
+        derive: Literal["on", "off"] | None = None,
+        compare: Sequence[str] | None = None,
+        calibration: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Panel:
@@ -7576,13 +7614,16 @@ class PanelsResource(Resource):
         on_truncation: Whether truncated drafts give finish_reason length, or 400. Initially finish.
         usage: Whether a completion's usage covers all model calls, or one draft. Initially total.
         heartbeat_nodes: The number of nodes that each member polls. If that is all, offline members give 503. Default: 0.
+        derive: Whether members derive the short answer of a chat reply with a second call. Initially on; off for panels from before release 0.10.
+        compare: The default of requests for the JSON pointers to compare. Empty compares all.
+        calibration: The number of the calibration. Another number discards the track record.
         """
         return self._client.call(
             Panel,
             "PUT",
             f"/v1/panels/{part(panel)}",
             query=given({"consistency": consistency}),
-            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "samplePercent": sample_percent, "textSeconds": text_seconds, "onDisconnect": on_disconnect, "onTruncation": on_truncation, "usage": usage, "heartbeatNodes": heartbeat_nodes})},
+            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "samplePercent": sample_percent, "textSeconds": text_seconds, "onDisconnect": on_disconnect, "onTruncation": on_truncation, "usage": usage, "heartbeatNodes": heartbeat_nodes, "derive": derive, "compare": compare, "calibration": calibration})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -7643,16 +7684,19 @@ class PanelsResource(Resource):
         self,
         panel: str,
         *,
+        kind: Literal["typed", "chat", "structured", "tools"] | None = None,
         timeout: float | None = None,
     ) -> PanelTrackRecord:
         """Returns a panel's weights, and its accuracy against calls and against confidence.
 
         panel: The panel's name.
+        kind: The kind of request. Defaults to the one with the most ground truths.
         """
         return self._client.call(
             PanelTrackRecord,
             "GET",
             f"/v1/panels/{part(panel)}/record",
+            query=given({"kind": kind}),
             timeout=timeout,
         )
 
@@ -7809,6 +7853,7 @@ class ConsultationsResource(Resource):
         value: str | float | bool,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
+        aliases: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Consultation:
@@ -7817,13 +7862,14 @@ class ConsultationsResource(Resource):
         consultation_id: The resource's UUID.
         value: The correct short answer, or structured output or tool arguments as JSON text.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        aliases: Other correct answers, in the same form.
         """
         return self._client.call(
             Consultation,
             "PUT",
             f"/v1/consultations/{part(consultation_id)}/truth",
             query=given({"consistency": consistency}),
-            body={"value": value},
+            body={"value": value, **given({"aliases": aliases})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10605,7 +10651,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison"],
         key: str,
         *,
         format: int | None = None,
@@ -11064,7 +11110,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "matching", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -11645,6 +11691,9 @@ class AsyncPanelsResource(AsyncResource):
         on_truncation: Literal["finish", "error"] | None = None,
         usage: Literal["total", "draft"] | None = None,
         heartbeat_nodes: int | None = None,
+        derive: Literal["on", "off"] | None = None,
+        compare: Sequence[str] | None = None,
+        calibration: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Panel:
@@ -11667,13 +11716,16 @@ class AsyncPanelsResource(AsyncResource):
         on_truncation: Whether truncated drafts give finish_reason length, or 400. Initially finish.
         usage: Whether a completion's usage covers all model calls, or one draft. Initially total.
         heartbeat_nodes: The number of nodes that each member polls. If that is all, offline members give 503. Default: 0.
+        derive: Whether members derive the short answer of a chat reply with a second call. Initially on; off for panels from before release 0.10.
+        compare: The default of requests for the JSON pointers to compare. Empty compares all.
+        calibration: The number of the calibration. Another number discards the track record.
         """
         return await self._client.call(
             Panel,
             "PUT",
             f"/v1/panels/{part(panel)}",
             query=given({"consistency": consistency}),
-            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "samplePercent": sample_percent, "textSeconds": text_seconds, "onDisconnect": on_disconnect, "onTruncation": on_truncation, "usage": usage, "heartbeatNodes": heartbeat_nodes})},
+            body={"members": members, **given({"askers": askers, "minimumAnswers": minimum_answers, "space": space, "decide": decide, "rounds": rounds, "seconds": seconds, "graceSeconds": grace_seconds, "minConfidence": min_confidence, "samplePercent": sample_percent, "textSeconds": text_seconds, "onDisconnect": on_disconnect, "onTruncation": on_truncation, "usage": usage, "heartbeatNodes": heartbeat_nodes, "derive": derive, "compare": compare, "calibration": calibration})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -11734,16 +11786,19 @@ class AsyncPanelsResource(AsyncResource):
         self,
         panel: str,
         *,
+        kind: Literal["typed", "chat", "structured", "tools"] | None = None,
         timeout: float | None = None,
     ) -> PanelTrackRecord:
         """Returns a panel's weights, and its accuracy against calls and against confidence.
 
         panel: The panel's name.
+        kind: The kind of request. Defaults to the one with the most ground truths.
         """
         return await self._client.call(
             PanelTrackRecord,
             "GET",
             f"/v1/panels/{part(panel)}/record",
+            query=given({"kind": kind}),
             timeout=timeout,
         )
 
@@ -11900,6 +11955,7 @@ class AsyncConsultationsResource(AsyncResource):
         value: str | float | bool,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
+        aliases: Sequence[str] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> Consultation:
@@ -11908,13 +11964,14 @@ class AsyncConsultationsResource(AsyncResource):
         consultation_id: The resource's UUID.
         value: The correct short answer, or structured output or tool arguments as JSON text.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        aliases: Other correct answers, in the same form.
         """
         return await self._client.call(
             Consultation,
             "PUT",
             f"/v1/consultations/{part(consultation_id)}/truth",
             query=given({"consistency": consistency}),
-            body={"value": value},
+            body={"value": value, **given({"aliases": aliases})},
             key=named(idempotency_key),
             timeout=timeout,
         )

@@ -217,7 +217,26 @@ class SignedCall(Reads):
         number = max(self.key.time_of(self.name), int(signer[4]) + 1 if signer else 0)
         serial = self.key.remember(f"serial {self.name}", number).to_bytes(8, "little")
         fields = {"panel": name, "agent": self.key.id, "space": space or "00" * 16, "context": serial}
-        return (yield from self._send([statements.oldest_form(statements.definition(self.body, current) | fields)]))
+        fields |= statements.definition(self.body, current)
+        if not {"derive", "compare", "calibration"} & self.body.keys():
+            return (yield from self._send([statements.oldest_form(fields)]))
+        stored = yield from self.failing_over(lambda: self.comparison(name))
+        defaults = {"derive": int(not current), "compare": "", "calibration": 0}
+        return (yield from self._send([fields | statements.comparison(self.body, stored or defaults)]))
+
+    def _rules(self, panel: str, kind: int) -> Steps[Fields]:
+        """Returns the field `swarm` of a prompt. It is signed, so that no node can give the members different rules."""
+        try:
+            stored = {} if kind == statements.TYPED else (yield from self.failing_over(lambda: self.comparison(panel)))
+        except SwarmOracleError as error:
+            # Nodes of release 0.9 do not have the table.
+            if error.status not in (404, 422):
+                raise
+            stored = {}
+        lines = stored.get("compare", "") if kind in (statements.STRUCTURED, statements.TOOLS) else ""
+        pointers = self.body.get("compare", [pointer for pointer in lines.split("\n") if pointer])
+        rules: Fields = {"compare": pointers} if pointers else {}
+        return rules | ({"derive": True} if stored.get("derive") else {})
 
     def _create_space(self, panel: str) -> Steps[str]:
         body = {"name": f"panel {panel}"[:64]}
@@ -230,10 +249,15 @@ class SignedCall(Reads):
             raise SwarmOracleError.of("not-found", f"panel {name} not found; a signed request must name its panel")
         prompt = body.get("chat") or {"messages": [{"role": "user", "content": body.get("text")}]}
         prompt |= {name: body[name] for name in ("choices", "type") if body.get(name)}
-        prompt["swarm"] = {"compare": body["compare"]} if "compare" in body else {}
-        fields = panel | statements.procedure(body, panel) | self._private(prompt, f"prompt {self.name}")
-        fields |= {"tag": 43, "agent": self.key.id, "fingerprint": fields["digest"][:32], "context": sha(encode(panel))}
-        fields = statements.oldest_form(fields, needs_options=panel["tag"] == 42 or bool(prompt.get("tools")))
+        kind = statements.request_kind(prompt)
+        has_json = kind in (statements.STRUCTURED, statements.TOOLS)
+        prompt["swarm"] = yield from self._rules(name, kind)
+        fields = panel | statements.procedure(body, statements.grace_under(body, panel))
+        fields |= self._private(prompt, f"prompt {self.name}")
+        fingerprint = f"{fields['digest'][:24]}{statements.KIND_MARKER}{kind:02x}"
+        fields |= {"tag": 43, "agent": self.key.id, "fingerprint": fingerprint, "context": sha(encode(panel))}
+        needs_options = panel["tag"] == 42 or has_json or bool(prompt.get("tools"))
+        fields = statements.oldest_form(fields, needs_options=needs_options)
         self.body = without(body, "text", "chat")
         return (yield from self._send([fields | {"id": subject_id(fields)}]))
 
@@ -241,12 +265,20 @@ class SignedCall(Reads):
         _, prompt, texts = yield from self.failing_over(lambda: self.transcript(subject))
         if not prompt:
             raise SwarmOracleError.of("question-closed", "the consultation's texts cannot be read")
-        value, slot = prose(self.body, "value", 0, 1_000), f"truth-{subject}"
-        # Members may normalize their answers, so the truth takes the key of a draft that states it.
-        drafts = (json.loads(text["text"]) for text in texts.values())
-        compared = next((draft["comparedAs"] for draft in drafts if draft.get("value") == value), value)
-        fields = self._private({"value": value, "comparedAs": compared}, slot)
-        fields |= {"tag": 41, "id": subject.hex, "agent": self.key.id, "value": keyed(prompt, compared), "witness": ""}
+        values, slot = [prose(self.body, "value", 0, 1_000), *self.body.get("aliases", [])], f"truth-{subject}"
+        # Members may normalize their answers, so a truth takes the key of a draft that states it.
+        drafts = [json.loads(text["text"]) for text in texts.values()]
+        keys = {draft["value"]: draft["comparedAs"] for draft in reversed(drafts) if "value" in draft}
+        if len(values) > 1:
+            # The record keeps one truth. It is the winner's answer if that is right.
+            _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
+            winner = json.loads(texts[name]["text"]).get("comparedAs") if name in texts else None
+            values.sort(key=lambda value: keys.get(value, value) != winner)
+        compared, *aliases = (keys.get(value, value) for value in values)
+        text = {"value": values[0], "comparedAs": compared} | ({"aliases": aliases} if aliases else {})
+        fields = self._private(text, slot) | {"aliases": "".join(keyed(prompt, alias) for alias in aliases)}
+        fields |= {"tag": 95 if aliases else 41, "id": subject.hex, "agent": self.key.id, "witness": ""}
+        fields["value"] = keyed(prompt, compared)
         return (yield from self._send([fields | {"context": subject.bytes, "slot": slot}]))
 
     def _contribute(self, subject: UUID, step: int) -> Steps[Fields]:
@@ -289,7 +321,7 @@ class SignedCall(Reads):
             for index, fields in enumerate(operations if query["consistency"] == "final" else []):
                 if "answers" not in body or reply["results"][index]["status"] != "refused":
                     require((yield from self._has_effect(fields)), "the ledger has the write")
-            if first["tag"] in (39, 41, 43, 45):
+            if first["tag"] in (39, 41, 43, 45, 95):
                 return (yield from self.consultation(reply, UUID(first["id"])))
             return reply
 
@@ -325,6 +357,13 @@ class SignedCall(Reads):
             return row and (row[7] == fields["value"] if tag == 30 else row[5] == fields["answerOf"])
         if tag == 93:
             return (yield from self.panel(fields["panel"])).get("agent") != agent
+        if tag == 94:
+            stored = yield from self.comparison(fields["panel"])
+            definition = encode((yield from self.panel(fields["panel"])))
+            is_defined = definition == encode(statements.oldest_form(fields | {"tag": 42}))
+            return is_defined and stored and stored.items() <= fields.items()
+        if tag == 95:
+            return encode(fields | {"tag": 41}) in (yield from self.record(UUID(subject)))
         if tag in (38, 42):
             return encode((yield from self.panel(fields["panel"]))) == encode(fields)
         if tag == 45:

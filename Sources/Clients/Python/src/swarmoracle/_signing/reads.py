@@ -147,7 +147,7 @@ class Reads:
 
     def row(self, table: str, *key: str | int) -> Steps[list[Any] | None]:
         """Returns a proven row, or None for a proven absence. Either may be of an earlier height."""
-        kind = "text" if table == "panel" else "bytes"
+        kind = "text" if table in ("panel", "panel_comparison") else "bytes"
         columns = [{"integer": str(part)} if isinstance(part, int) else {kind: part} for part in key]
         proof = yield from self.evidence(f"/v1/proofs/row/{table}/" + "/".join(quote(str(part), "") for part in key))
         return proven_row(proof, self.key, table, columns)
@@ -155,6 +155,11 @@ class Reads:
     def panel(self, name: str) -> Steps[Fields]:
         row = yield from self.row("panel", name)
         return decode(row[1], 38, 42) if row else {}
+
+    def comparison(self, name: str) -> Steps[Fields]:
+        """Returns the fields of operation 94 by which a panel compares drafts; empty if it has none."""
+        row = yield from self.row("panel_comparison", name)
+        return {"derive": int(row[1]), "compare": row[2], "calibration": int(row[3])} if row else {}
 
     def record(self, subject: UUID) -> Steps[bytes]:
         """Returns a consultation's record, which contains its operations."""
@@ -166,7 +171,9 @@ class Reads:
         """Returns the fields that a verdict adds to a response, and its answer."""
         receipt = yield from self.evidence(f"/v1/{kind}s/{subject}/receipt", 2 if kind == "consultation" else None)
         row = self.verified_verdict(receipt, kind, subject)
-        return {"phase": row[2], "conclusive": row[6] == "1", "verdict": receipt}, row[3]
+        counts = {"supporters": int(row[4]), "electorate": int(row[5])}
+        # A verdict of the asker's respondents has 2 more, so that earlier clients do not take it for the swarm's.
+        return {"phase": row[2], "conclusive": row[6] in ("1", "3"), "verdict": receipt} | counts, row[3]
 
     def verified_verdict(self, receipt: Fields, kind: str, subject: UUID) -> list[Any]:
         row, is_whole = verdict_row(receipt, self.key, kind, subject)
@@ -195,16 +202,20 @@ class Reads:
         if view.get("settled") is not True:
             self._suspect_withholding()
             phase = view["phase"] if view["phase"] in ("OPENING", "DEBATING") else "OPEN"
-            unknown = dict.fromkeys(["winner", "resolution", "conclusive", "verdict"])
+            unknown = dict.fromkeys(["winner", "resolution", "conclusive", "supporters", "electorate", "verdict"])
             return view | unknown | {"settled": False, "phase": phase}
         proven, answer = yield from self.verdict("question", subject)
         if claim := view.get("resolution"):
             if row := (yield from self.row("resolution", subject.hex, UUID(claim["resolver"]).hex)):
                 proven |= {"phase": "VERIFIED", "resolution": claim | {"value": row[3].strip()}}
+        statement = proven["verdict"].get("statement")
+        respondents = decode(statement, *QUESTION_TAGS).get("respondents", []) if statement else []
+        proven["respondents"] = [str(UUID(agent)) for agent in respondents] or None
         return view | {"resolution": None} | proven | {"winner": answer.strip() or None}
 
     def consultation(self, view: Fields, subject: UUID, is_polled: bool = False) -> Steps[Fields]:
-        result = without(view, "answer", "truth", "correct", "conclusive") | {"id": str(subject), "verdict": None}
+        unproven = ("answer", "truth", "correct", "conclusive", "supporters", "electorate")
+        result = without(view, *unproven) | {"id": str(subject), "verdict": None}
         if view["phase"] in PHASES:
             if is_polled:
                 self._suspect_withholding()

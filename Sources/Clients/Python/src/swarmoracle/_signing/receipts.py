@@ -13,7 +13,7 @@ from .wire import Fields, blake, sha, write
 
 TABLES = {
     "answer": 3, "resolution": 4, "question_state": 33, "delegates": 48, "debate_word": 68, "panel": 136,
-    "open_consultation": 137, "panel_outcome": 138, "signer": 148, "verdict": 149,
+    "open_consultation": 137, "panel_outcome": 138, "signer": 148, "verdict": 149, "panel_comparison": 155,
 }
 LEVELS = ["local", "quorum", "final"]
 

@@ -14,6 +14,8 @@ from .wire import Fields, blake
 RULES = ["vote", "rank", "synthesize", "adaptive"]
 PASSES = ["abstained", "failed", "budget"]
 PASS_FORM = {"type": 17, "unit": "", "tolerance": 0}
+TYPED, CHAT, STRUCTURED, TOOLS = range(1, 5)
+KIND_MARKER = "6b696e"
 RESPONDENTS_MAX = 256
 POLICY = [
     "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
@@ -128,6 +130,14 @@ def procedure(body: Fields, panel: Fields) -> Fields:
     }
 
 
+def grace_under(body: Fields, panel: Fields) -> Fields:
+    """Returns a panel with the grace period for a request. One meant for another rule would make adaptive ask all."""
+    turns_adaptive = body.get("decide") == "adaptive" and RULES[panel["rule"] - 1] != "adaptive"
+    if not turns_adaptive or not panel.get("graceSeconds"):
+        return panel
+    return panel | {"graceSeconds": max(panel["graceSeconds"], body.get("seconds", panel["seconds"]) // 4)}
+
+
 def oldest_form(fields: Fields, *, needs_options: bool = False) -> Fields:
     """Turns operations 42 to 44 into 38 to 40 where those suffice, so that older verifiers can read the receipt."""
     is_adaptive_request = fields["tag"] == 43 and RULES[fields["rule"] - 1] == "adaptive"
@@ -149,6 +159,25 @@ def definition(body: Fields, current: Fields) -> Fields:
         "minimumAnswers": body.get("minimumAnswers", majority),
         "heartbeatNodes": body.get("heartbeatNodes", 0),
     }
+
+
+def comparison(body: Fields, current: Fields) -> Fields:
+    """Returns the fields that turn a definition into operation 94. Those that are omitted keep their values."""
+    fields = current | {"tag": 94, "calibration": body.get("calibration", current["calibration"])}
+    if "derive" in body:
+        fields["derive"] = code(body, "derive", ["off", "on"]) - 1
+    if "compare" in body:
+        fields["compare"] = "\n".join(body["compare"])
+    return fields
+
+
+def request_kind(prompt: Fields) -> int:
+    """Returns the kind of request that a confidence vouches for."""
+    if prompt.get("tools") and prompt.get("tool_choice") != "none":
+        return TOOLS
+    if (prompt.get("response_format") or {}).get("type", "text") != "text":
+        return STRUCTURED
+    return TYPED if "choices" in prompt or "type" in prompt else CHAT
 
 
 def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:

@@ -18,6 +18,8 @@ _QUESTION = "text:text category:u8 deadline:var minimumAnswers:var choices:*text
 _PROCEDURE = "rule:u8 rounds:u8 seconds:var"
 _OPTIONS = "graceSeconds:var minConfidence:var askEveryone:u8"
 _PANEL = f"panel:text agent:16 space:16 members:*16 askers:*16 minimumAnswers:u8 {_PROCEDURE}"
+_POLICY = f"{_OPTIONS} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancels:u8 fails:u8 draftUsage:u8"
+_TRUTH = "agent:16 value:16 digest:32 parts:u8 witness:bytes"
 _CONSULT = f"id:16 agent:16 panel:text space:16 {_PROCEDURE} digest:32 parts:u8 fingerprint:16"
 _STEP = "id:16 agent:16 step:u8 kind:u8 value:16 scores:*u8 digest:32 parts:u8 inputTokens:var outputTokens:var"
 # A number is that many bytes, * a list, and ? an optional value.
@@ -36,8 +38,8 @@ LAYOUTS = {
     38: _PANEL,
     39: _CONSULT,
     40: _STEP,
-    41: "agent:16 value:16 digest:32 parts:u8 witness:bytes",
-    42: f"{_PANEL} {_OPTIONS} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancels:u8 fails:u8 draftUsage:u8",
+    41: _TRUTH,
+    42: f"{_PANEL} {_POLICY}",
     43: f"{_CONSULT} {_OPTIONS}",
     44: f"{_STEP} action:16 wording:16",
     45: "id:16 agent:16 automatic:u8",
@@ -45,6 +47,8 @@ LAYOUTS = {
     47: f"{_TERMS} forfeit:var limitNewcomers:u8 respondents:*16 {_QUESTION}",
     57: "agent:16",
     93: "panel:text agent:16",
+    94: f"{_PANEL} {_POLICY} derive:u8 compare:text calibration:var",
+    95: f"{_TRUTH} aliases:bytes",
 }
 QUESTION_TAGS = 32, 46, 47
 

@@ -1,8 +1,8 @@
-internal import AnswerCore
-internal import Configuration
-
-/// Functions that strip markup and reasoning from LLM output.
-enum ReplyText {
+/// The extraction of answers from LLM output, which nodes and model agents share.
+///
+/// It runs before a text is written, so unlike the keys of `AnswerCore` it is no part of the
+/// protocol. It applies to prose, and never to a value from a JSON field.
+package enum ReplyText {
   /// Delimiter pairs for emphasis, quotes and formulas.
   private static let delimiters = [
     ("**", "**"), ("*", "*"), ("__", "__"), ("`", "`"), ("\"", "\""), ("'", "'"), ("“", "”"),
@@ -14,19 +14,9 @@ enum ReplyText {
     ]
   /// The maximum number of words in a standalone answer. Longer text is treated as prose.
   private static let wordsMax = 5
-  /// Non-answers, in canonical form.
-  private static let evasions: Set<String> = [
-    "i don't know", "i do not know", "unknown", "n/a", "not sure", "i'm not sure", "no answer",
-    "…", "",
-  ]
-  private static let refusals = [
-    "i'm sorry, but", "i am sorry, but", "sorry, but", "i cannot ", "i can't help",
-    "i can't assist",
-    "i can't answer", "i can't provide", "i'm unable to", "i am unable to", "as an ai",
-  ]
 
   /// Strips the model's reasoning from a reply, including an unterminated reasoning block.
-  static func withoutReasoning(_ reply: String) -> Substring {
+  package static func withoutReasoning(_ reply: String) -> Substring {
     var rest = reply[...]
     for (open, close) in reasoningTags {
       if let end = rest.ranges(of: close).last { rest = rest[end.upperBound...] }
@@ -38,14 +28,19 @@ enum ReplyText {
     return rest.trimmed
   }
 
-  /// Strips control characters, surrounding whitespace and enclosing delimiters.
-  static func bare(_ text: String) -> String {
+  /// Strips control characters, which no answer may have, and surrounding whitespace.
+  package static func withoutControls(_ text: String) -> String {
     var scalars = String.UnicodeScalarView()
     scalars.append(
       contentsOf: text.unicodeScalars.filter {
         $0 == "\n" || $0.properties.generalCategory != .control
       })
-    var rest = String(scalars).trimmed
+    return String(String(scalars).trimmed)
+  }
+
+  /// Strips control characters, surrounding whitespace and enclosing delimiters.
+  package static func bare(_ text: String) -> String {
+    var rest = withoutControls(text)[...]
     while let inside = unwrapped(rest) { rest = inside.trimmed }
     return String(rest)
   }
@@ -63,21 +58,15 @@ enum ReplyText {
     return nil
   }
 
-  /// Whether a text is a non-answer or a refusal.
-  static func isEvasion(_ text: String) -> Bool {
-    let form = CanonicalAnswer.text(of: text)
-    return evasions.contains(form) || refusals.contains { form.hasPrefix($0) }
-  }
-
   /// Whether a text can be an answer by itself: a few words on one line.
-  static func isShort(_ text: String) -> Bool {
+  package static func isShort(_ text: String) -> Bool {
     !text.contains(where: \.isNewline) && text.split(separator: " ").count <= wordsMax
   }
 
   /// Returns the candidate answers in a reply without a JSON object: the content of `\boxed{}`, the
   /// text after an answer label, or the only line. For multiple choice, the first and last of
   /// several lines also qualify.
-  static func answers(in reply: Substring, isMultipleChoice: Bool) -> [String] {
+  package static func answers(in reply: Substring, isMultipleChoice: Bool) -> [String] {
     if let start = reply.ranges(of: "\\boxed{").last?.upperBound {
       var depth = 1
       let box = reply[start...].prefix { character in
@@ -110,5 +99,18 @@ enum ReplyText {
       return nil
     }
     return String(rest.last == "." ? rest.dropLast() : rest)
+  }
+}
+
+extension StringProtocol where SubSequence == Substring {
+  /// The string without surrounding whitespace, byte-order marks and zero-width spaces.
+  var trimmed: Substring {
+    let isText = { (character: Character) in
+      !character.isWhitespace && character != "\u{FEFF}" && character != "\u{200B}"
+    }
+    guard let first = firstIndex(where: isText), let last = lastIndex(where: isText) else {
+      return ""
+    }
+    return self[first...last]
   }
 }

@@ -1,5 +1,3 @@
-internal import Configuration
-
 /// The short answer at the end of a chat reply.
 extension ReplyText {
   private static let placeholders: Set = [
@@ -9,10 +7,13 @@ extension ReplyText {
   private static let tailLength = 400
 
   /// Returns the short answer that a reply ends with. A last line does not stand for code above it.
-  static func finalAnswer(in reply: String) -> String? {
+  package static func finalAnswer(in reply: String) -> String? {
     guard !reply.contains("```") else { return nil }
     let reply = String(reply.trimmed)
     guard !isClosedJSON(reply[...]) else { return nil }
+    if reply.hasSuffix("</answer>"), let tagged = taggedAnswer(in: reply[...]) {
+      return isShort(String(tagged)) && !isPlaceholder(String(tagged)) ? String(tagged) : nil
+    }
     // Several labels belong to several questions.
     let labelled = reply.suffix(16 * tailLength).lowercased().split(whereSeparator: \.isNewline)
       .count { $0.contains("answer is ") || $0.contains("answer: ") }
@@ -31,8 +32,14 @@ extension ReplyText {
   /// sentence, or the label followed by a closing remark.
   private static func embeddedAnswer(in reply: String) -> String? {
     let tail = reply.suffix(tailLength)
-    if reply.ranges(of: "\\boxed{").count == 1, tail.contains("\\boxed{") {
-      return answers(in: tail, isMultipleChoice: false).first
+    if reply.ranges(of: "\\boxed{").count == 1, let box = tail.firstRange(of: "\\boxed{"),
+      let value = answers(in: tail, isMultipleChoice: false).first
+    {
+      // A sign before the box, or a word after it, may change or withdraw the value.
+      let hasSign = "-−".contains(tail[..<box.lowerBound].last ?? " ")
+      let closingRemark = /\n\r?\n[^\n]+[!?]$/
+      let rest = tail[box.upperBound...].dropFirst(value.count).replacing(closingRemark, with: "")
+      return hasSign || rest.contains { $0.isLetter || $0.isNumber } ? nil : value
     }
     let label =
       /final answer(?:[*_]*[:：\r\n]| is\b:?)(?:\*\*|__)?\s*([^\n]+)(?:\n\r?\n[^\n]+[!?])?$/
@@ -56,7 +63,7 @@ extension ReplyText {
   }
 
   /// Whether a value is a placeholder, so that drafts that share it do not necessarily agree.
-  static func isPlaceholder(_ value: String) -> Bool {
+  package static func isPlaceholder(_ value: String) -> Bool {
     let text = value.lowercased().filter { !".()".contains($0) }
     return placeholders.contains(text) || text.hasPrefix("no short answer")
       || text.hasPrefix("see ") && text.contains("above")

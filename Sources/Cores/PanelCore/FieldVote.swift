@@ -1,0 +1,24 @@
+/// The vote on each enum and boolean of structured drafts. Without it, a majority that differs on a
+/// second field would lose to a minority that does not.
+enum FieldVote {
+  typealias Draft = (fields: [[UInt8]], weight: UInt32)
+
+  /// Returns the positions of the drafts that have every value which more than half of the weight
+  /// has. A value is ignored if no remaining draft has it, so some draft always remains. `nil` is a
+  /// pass. O(drafts² · fields²).
+  static func remaining(_ drafts: [Draft?]) -> [Int] {
+    let total = drafts.reduce(0) { $0 + UInt64($1?.weight ?? 0) }
+    var remaining = drafts.indices.filter { drafts[$0] != nil }
+    let fieldCount = drafts.map { $0?.fields.count ?? 0 }.max() ?? 0
+    let inOrder = (0..<fieldCount).flatMap { position in
+      drafts.compactMap { $0?.fields.dropFirst(position).first }
+    }
+    for field in inOrder {
+      let holders = drafts.indices.filter { drafts[$0]?.fields.contains(field) ?? false }
+      let weight = holders.reduce(0) { $0 + UInt64(drafts[$1]?.weight ?? 0) }
+      let agreeing = remaining.filter(holders.contains)
+      if 2 * weight > total, !agreeing.isEmpty { remaining = agreeing }
+    }
+    return remaining
+  }
+}
