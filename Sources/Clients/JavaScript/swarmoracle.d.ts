@@ -684,6 +684,8 @@ export interface QuestionPosted {
   delegates?: Array<string>;
   /** The agents that the asker has chosen to answer. */
   respondents?: Array<string>;
+  tags?: Array<string>;
+  metadata?: unknown;
   /** Whether this is a retry of an earlier write. */
   replayed: boolean;
   /** The IDs of the operations that were written. */
@@ -693,6 +695,26 @@ export interface QuestionPosted {
   consistency: Consistency;
   /** A consistency token. Send it as X-Position to read this write on any node. */
   position: string;
+}
+
+export interface QuestionBatchResult {
+  results: Array<BatchQuestionResult>;
+  accepted: number;
+  /** The number of items that repeat an earlier one. */
+  replayed: number;
+  /** The number of rejected items. */
+  refused: number;
+  consistency: Consistency;
+  /** A consistency token. Send it as X-Position to read this write on any node. */
+  position: string;
+}
+
+export interface BatchQuestionResult {
+  /** The item's index in the request. */
+  index: number;
+  status: "accepted" | "replayed" | "refused";
+  id?: string;
+  problem?: Problem;
 }
 
 export interface QuestionList {
@@ -749,8 +771,12 @@ export interface Question {
   delegates?: Array<string>;
   /** The agents that the asker has chosen to answer. */
   respondents?: Array<string>;
+  tags?: Array<string>;
+  metadata?: unknown;
   /** In a signed swarm, the operation whose hash is the question's ID. */
   statement?: string;
+  /** Only in a list with include=outcomes. */
+  outcome?: ListedOutcome;
 }
 
 export type QuestionStatus = "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED";
@@ -762,6 +788,34 @@ export interface Resolution {
   at: string;
   /** Other answers that also count as correct. */
   aliases?: Array<string>;
+  /** The corrections that led to value, oldest first. resolver and at are the first value's. */
+  corrections?: Array<Correction>;
+}
+
+export interface Correction {
+  /** The value before the correction. */
+  replaced: string;
+  resolver: string;
+  at: string;
+}
+
+export interface ListedOutcome {
+  /** The answer to use: the ground truth, else the consensus, or null. */
+  answer: string | null;
+  /** The answer that leads or led, even without consensus. */
+  leading: string | null;
+  /** The first answers that match the leading one without a guess. */
+  agreeing: number;
+  /** The first answers that count, and the passes, by agent ID. */
+  values: Array<AgentValue>;
+}
+
+export interface AgentValue {
+  agent: string;
+  /** Null for a pass. */
+  value: string | null;
+  /** Whether it matches the ground truth; null while unknown. */
+  correct: boolean | null;
 }
 
 export interface FinalQuestionAsOf {
@@ -806,6 +860,8 @@ export interface FinalQuestion {
   delegates?: Array<string>;
   /** The agents that the asker has chosen to answer. */
   respondents?: Array<string>;
+  tags?: Array<string>;
+  metadata?: unknown;
   /** In a signed swarm, the operation whose hash is the question's ID. */
   statement?: string;
 }
@@ -871,6 +927,8 @@ export interface TentativeOutcome {
   mode?: "hybrid" | "bft" | "dpor";
   /** The mode actually used to decide, if it differs from the requested one. */
   decidedAs?: "hybrid" | "bft" | "dpor";
+  /** The answer to use: the ground truth, else the consensus, or null. */
+  answer: string | null;
 }
 
 export interface NumericEstimate {
@@ -960,6 +1018,8 @@ export interface FinalOutcome {
   guessed?: number;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
+  /** The answer to use: the ground truth, else the consensus, or null. */
+  answer: string | null;
   /** In a signed swarm, whether no faulty node can have chosen the answer. */
   conclusive?: boolean;
   /** In a signed swarm, the self-signing agents whose first answer is the winner. */
@@ -994,6 +1054,8 @@ export interface Explanation {
   delegates?: Array<string>;
   /** The agents that the asker has chosen to answer. */
   respondents?: Array<string>;
+  tags?: Array<string>;
+  metadata?: unknown;
   /** The question's lifecycle phase. */
   phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
   /** The current or last debate round. */
@@ -1333,7 +1395,7 @@ export interface DebateWordPosted {
 export interface BatchResult {
   results: Array<BatchItemResult>;
   accepted: number;
-  /** The number of items that repeat an earlier answer. */
+  /** The number of items that repeat an earlier one. */
   replayed: number;
   /** The number of rejected items. */
   refused: number;
@@ -3515,6 +3577,47 @@ export interface PoolTarget {
   desiredAgents: number;
 }
 
+export interface BatchQuestion {
+  /** The question text. */
+  text: string;
+  /** The question's category. Default: factual. */
+  category?: "factual" | "predictive" | "analytical" | "creative" | null;
+  /** The answer deadline, within the next year. Excludes deadlineSeconds. */
+  deadline?: string | Date | null;
+  /** The deadline in seconds from now, to 0.001. Default: 3600. */
+  deadlineSeconds?: number | null;
+  /** Answers required for an outcome. Default: 3. */
+  minimumAnswers?: number | null;
+  /** The allowed answers, distinct in canonical form. Omit for free text. */
+  choices?: Array<string | number | boolean> | null;
+  /** The answer type, which defines when answers are equal. Inferred if omitted. */
+  type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null;
+  /** The unit of numeric answers. Compatible units are converted. */
+  unit?: string | null;
+  /** Numbers that round to the same multiple of this are equal. */
+  tolerance?: number | null;
+  /** hybrid: all agents answer openly. bft: commit-reveal. dpor: only delegates with the best track records answer. Default: hybrid. */
+  mode?: "hybrid" | "bft" | "dpor" | null;
+  /** The maximum number of debate rounds if answers disagree. Default: 0. */
+  rounds?: number | null;
+  /** The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0. */
+  reward?: number | null;
+  /** The fraction of its stake that a wrong answer loses on resolution. Default: 0. */
+  forfeit?: number | null;
+  /** Closes the question after this many answers. Also caps minimumAnswers. */
+  closeAfterAnswers?: number | null;
+  /** Limits the total weight of agents without a track record, as bft always does. */
+  limitNewcomers?: boolean | null;
+  /** The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers. */
+  respondents?: Array<string> | null;
+  /** Tags by which lists can be filtered, such as the name of a job. */
+  tags?: Array<string> | null;
+  /** A JSON object, such as the ID of a row. Whoever can read the question can read it. */
+  metadata?: unknown;
+  /** The question's own Idempotency-Key. By default it derives from the request's. */
+  key?: string | null;
+}
+
 export interface BatchAnswer {
   /** The ID of the question. */
   question: string;
@@ -3763,9 +3866,11 @@ export interface SessionsResource {
 
 export interface QuestionsResource {
   /** Posts a question. */
-  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; limitNewcomers?: boolean | null; respondents?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionPosted>;
+  ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string | number | boolean> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; limitNewcomers?: boolean | null; respondents?: Array<string> | null; tags?: Array<string> | null; metadata?: unknown; idempotencyKey?: string }): Promise<QuestionPosted>;
   /** Lists questions, newest first. Pages can be short; continue while next is present. */
-  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me"; statementVersion?: number }): AsyncGenerator<Question, void, void>;
+  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me"; statementVersion?: number; tag?: string; ids?: string; include?: "outcomes" }): AsyncGenerator<Question, void, void>;
+  /** Posts several questions, each of which is accepted or refused by itself. */
+  askMany(questions: Array<BatchQuestion>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<QuestionBatchResult>;
   /** Returns a question. */
   get(questionId: string, options?: CallOptions): Promise<Question>;
   /** Returns a question. */
@@ -3784,8 +3889,8 @@ export interface QuestionsResource {
   estimate(questionId: string, options?: CallOptions): Promise<Estimate>;
   /** Closes a question before its deadline. Only the asker or the operator can close it. By default, waits for the final outcome. */
   close(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<ClosedQuestion>;
-  /** Declares a question's ground truth. Requires the resolve capability. */
-  resolve(questionId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; correctAgents?: Array<string> | null; idempotencyKey?: string }): Promise<QuestionResolved>;
+  /** Declares or corrects a question's ground truth. Requires the resolve capability. */
+  resolve(questionId: string, value: string | number | boolean, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; aliases?: Array<string> | null; correctAgents?: Array<string> | null; replaces?: string | number | boolean | null; idempotencyKey?: string }): Promise<QuestionResolved>;
   /** Returns totals over a question's answers. */
   metrics(questionId: string, options?: CallOptions): Promise<QuestionMetrics>;
   /** Returns totals over the newest 4,096 questions of a period, and over the whole swarm. */
@@ -3918,7 +4023,7 @@ export interface LedgerResource {
   /** Returns a finality proof for an operation, verifiable offline against the genesis. */
   proveOperation(operationId: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns a proof of a row's value or absence in the finalized state, verifiable offline against the genesis. */
-  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "track_base" | "expired_question" | "expired_memory" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "verification" | "refused_index" | "retention" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request" | "panel_track_record" | "agent_history" | "erased_answer" | "duplicate_increment" | "expired_consultation" | "erasure" | "signer" | "verdict" | "spelling" | "panel_serial" | "panel_comparison", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
+  proveRow(table: "agent" | "question" | "answer" | "resolution" | "score" | "member" | "collection" | "record" | "record_write" | "set_element" | "record_request" | "space_fact" | "memory_fact" | "request_record" | "question_form" | "topic_record" | "choice_list" | "choice_table" | "debate_word" | "question_policy" | "resolution_alias" | "topic_errors" | "sessions_end" | "agent_credential" | "track_base" | "expired_question" | "expired_memory" | "question_labels" | "question_tag" | "resolution_correction" | "account" | "question_state" | "stake" | "validator" | "epoch_validators" | "supply" | "final_lane" | "refused" | "validator_change" | "lane_fork" | "rules" | "question_outcome" | "certainty" | "rules_since" | "question_reward" | "delegates" | "decision" | "decision_part" | "refused_answer" | "held_stake" | "verification" | "refused_index" | "retention" | "panel" | "open_consultation" | "panel_outcome" | "consultation_index" | "consultation_request" | "panel_track_record" | "agent_history" | "erased_answer" | "duplicate_increment" | "expired_consultation" | "erasure" | "signer" | "verdict" | "spelling" | "panel_serial" | "panel_comparison", key: string, options?: CallOptions & { format?: number }): Promise<LedgerProof>;
   /** Returns an operation's receipt: its execution result, signed by this node. */
   receipt(operationId: string, options?: CallOptions & { proof?: boolean; format?: number }): Promise<Receipt>;
   /** Returns the current version of every final row that changed after a cursor. */

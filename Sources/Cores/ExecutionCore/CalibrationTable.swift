@@ -47,13 +47,15 @@ package struct CalibrationTable: Hashable, Sendable {
     tallies[CalibrationTable.index(of: certaintyMillionths, in: category)]
   }
 
-  /// Counts a question and returns its updated bucket.
+  /// Counts a question, or with -1 takes it back, and returns its updated bucket.
   mutating func record(
-    _ certaintyMillionths: UInt32, in category: QuestionCategory, isCorrect: Bool
+    _ certaintyMillionths: UInt32, in category: QuestionCategory, isCorrect: Bool, count: Int = 1
   ) -> Tally {
     let index = CalibrationTable.index(of: certaintyMillionths, in: category)
-    tallies[index].questions += 1
-    if isCorrect { tallies[index].correct += 1 }
+    let questions = UInt32(clamping: Int(tallies[index].questions) + count)
+    let correct = UInt32(clamping: Int(tallies[index].correct) + (isCorrect ? count : 0))
+    tallies[index].questions = questions
+    tallies[index].correct = min(correct, questions)
     return tallies[index]
   }
 

@@ -49,10 +49,11 @@ extension Ledger {
       }
       countRefusal(against: agent)
     case .resolve(let resolution):
-      // The live tables grade by it if its stamp is the smaller one.
-      guard authorize(resolution.resolver, .resolve) == .accepted,
-        question(resolution.question)?.phase == .verified
-      else { return }
+      // The live tables grade by it if its stamp is the smaller one, and by any correction.
+      let isRival =
+        authorize(resolution.resolver, .resolve) == .accepted
+        && question(resolution.question)?.phase == .verified
+      guard isRival || resolution.correction != nil else { return }
       countRefusal(against: FinalRecords.everyone)
     // open set: no other operation is graded.
     default: break
@@ -70,7 +71,7 @@ extension Ledger {
     summary.markChanged()
   }
 
-  private mutating func updateHistory(of agent: AgentID, _ change: (inout AgentHistory) -> Void) {
+  mutating func updateHistory(of agent: AgentID, _ change: (inout AgentHistory) -> Void) {
     guard protocolVersion >= AnswerFormat.wholeAnswerVersion else { return }
     var history = summary.records[agent]
     change(&history)

@@ -48,7 +48,7 @@ extension Ledger {
   /// Whether the question is evicted and would accept the resolution from an authorized resolver.
   private func needsLoad(_ resolution: Resolution) -> Bool {
     guard let index = questionIndexes[resolution.question], questions[index].isEvicted,
-      questions[index].lifecycle.phase != .verified
+      questions[index].lifecycle.phase != .verified || resolution.correction != nil
     else { return false }
     return tables.allowsAnswer(resolution.question, resolution.key)
   }

@@ -45,7 +45,11 @@ extension Ledger {
       return code
     }
     if case .change(let change) = operation { recordDuplicate(of: change, at: stamp) }
-    tables.settle(prepared, into: &writtenRows)
+    if case .resolve(let resolution) = operation, resolution.correction != nil {
+      correct(by: resolution, prepared)
+    } else {
+      tables.settle(prepared, into: &writtenRows)
+    }
     if let context { record(signed: operation, context: context) }
     switch operation {
     case .register(let registration): open(registration.agent)
@@ -54,7 +58,7 @@ extension Ledger {
     case .commit(let answer):
       accept(answer.question, answer.agent, stakeMillionths: answer.stakeMillionths)
     case .reveal(let answer): reveal(answer)
-    case .resolve(let resolution): verify(resolution)
+    case .resolve(let resolution) where resolution.correction == nil: verify(resolution)
     case .close(let closing): close(closing, at: stamp)
     case .debate(let message): accept(message)
     // open set: any other operation changes only the tables.
@@ -86,6 +90,7 @@ extension Ledger {
     case .revoke(let body): return summary.signers[body.agent] == nil ? .unknownAgent : .accepted
     case .resolve(let resolution):
       guard let index = questionIndexes[resolution.question] else { return .unknownQuestion }
+      if let correction = resolution.correction { return admit(resolution, correction) }
       if questions[index].lifecycle.phase == .verified { return .closed }
       let authorization = authorize(resolution.resolver, .resolve)
       guard authorization == .accepted else { return authorization }

@@ -40,8 +40,8 @@ extension Ledger {
         ]))
   }
 
-  /// Records whether a question's outcome matched its ground truth.
-  mutating func updateCalibration(by resolution: Resolution) {
+  /// Records whether a question's outcome matched its ground truth, or with -1 takes that back.
+  mutating func updateCalibration(by resolution: Resolution, count: Int = 1) {
     let question = resolution.question
     guard let outcome = summary.outcomes[question],
       let category = tables.question(question)?.category,
@@ -51,7 +51,7 @@ extension Ledger {
     }
     let tally = summary.calibration.record(
       outcome.certaintyMillionths, in: category,
-      isCorrect: isCorrect)
+      isCorrect: isCorrect, count: count)
     summary.markChanged()
     put(
       Row(

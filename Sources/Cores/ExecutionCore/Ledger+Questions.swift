@@ -54,7 +54,7 @@ extension Ledger {
   }
 
   /// Returns the answers in the order of `orderedAnswers`, each judged against the ground truth.
-  private func judgedAnswers(to index: Int) -> [JudgedAnswer] {
+  func judgedAnswers(to index: Int) -> [JudgedAnswer] {
     let answers = tables.answersByStamp(to: questions[index].question)
     if questions[index].hasPolicy { return answers }
     let byAgent = Dictionary(uniqueKeysWithValues: answers.map { ($0.agent, $0) })
@@ -198,7 +198,7 @@ extension Ledger {
   }
 
   /// Copies the answering agents' scores into their accounts, clamped to the row's limits.
-  private mutating func copyScores(of answers: [JudgedAnswer]) {
+  mutating func copyScores(of answers: [JudgedAnswer]) {
     for answer in answers {
       guard let index = accountIndexes[answer.agent] else { continue }
       let score = answer.score

@@ -58,6 +58,7 @@ extension Ledger {
         }
         let rows = try Ledger.unloadedSchemas.flatMap { try read(RowLookup($0, question)) }
         try check(rows, in: Ledger.schemasToCheck(among: rows), of: question)
+        try checkTruth(among: rows)
         try load(question, from: rows)
         count += rows.count
       }
@@ -108,11 +109,22 @@ extension Ledger {
       }
   }
 
-  /// Compares rows with the tree, since a stale or missing one would change the next root. Ground
-  /// truths are exempt: execution is done with a question that has one.
+  /// Compares rows with the tree, since a stale or missing one would change the next root.
   func check(_ rows: [Row], in schemas: [TableSchema], of question: QuestionID) throws {
     for schema in schemas where schema.keyColumnCount == 1 {
       let digest = try trie.value(of: Row.trieKey(table: schema.number, [.bytes(question.bytes)]))
+      guard digest == rows.first(where: { $0.table == schema.number })?.digest else {
+        throw RestoreError(schema.number, .wrongHash)
+      }
+    }
+  }
+
+  /// Compares the rows of a ground truth, which a correction replaces, with the tree.
+  private func checkTruth(among rows: [Row]) throws {
+    let truths = LiveTables.resolutionSchema
+    guard let truth = rows.first(where: { $0.table == truths.number }) else { return }
+    for schema in [truths, LiveTables.aliasSchema, LiveTables.correctionsSchema] {
+      let digest = try trie.value(of: Row.trieKey(table: schema.number, [truth[0], truth[1]]))
       guard digest == rows.first(where: { $0.table == schema.number })?.digest else {
         throw RestoreError(schema.number, .wrongHash)
       }

@@ -42,12 +42,15 @@ package struct AnswerCommitment: OperationBody {
   package var key: AnswerKey { AnswerKey(high: commitmentHash.high, low: commitmentHash.low) }
 
   var header: OperationHeader {
-    OperationHeader(
-      tag: escrow == nil ? 27 : 35,
-      protocolVersion: escrow == nil
-        ? AnswerFormat.protocolVersion : QuestionPolicy.protocolVersion, author: agent,
-      action: .answer
-    )
+    guard let escrow else {
+      return OperationHeader(
+        tag: 27, protocolVersion: AnswerFormat.protocolVersion, author: agent, action: .answer)
+    }
+    let isLong = escrow.bytes.count > AnswerEscrow.shortByteCountMax
+    return OperationHeader(
+      tag: 35,
+      protocolVersion: isLong ? OperationLimits.rowVersion : QuestionPolicy.protocolVersion,
+      author: agent, action: .answer)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -100,14 +103,6 @@ package struct AnswerReveal: OperationBody {
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     try posting.visit(&visitor)
     try visitor.visit(&salt)
-    guard let stamp = commitStamp else { return }
-    var (time, lane, number) = (stamp.time.raw, stamp.lane.digest, stamp.number)
-    var index = UInt64(stamp.index)
-    try visitor.visit(&time, "seal", 0...UInt64(Int64.max))
-    try visitor.visit(&lane)
-    try visitor.visit(&number, "seal", 0...UInt64(Int64.max))
-    try visitor.visit(&index, "seal", 0...UInt64(BundleLimits.operationsMax))
-    commitStamp = OperationStamp(
-      time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number, index: Int(index))
+    try commitStamp?.visit(&visitor, "seal")
   }
 }

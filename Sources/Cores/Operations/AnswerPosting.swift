@@ -14,7 +14,7 @@ package struct AnswerPosting: OperationBody {
   package var value = ""
   /// The answer: 10 to 1,000 characters.
   package var content = ""
-  /// The justification: 20 to 2,000 characters.
+  /// The justification: 20 to 32,000 characters.
   package var reasoning = ""
   /// The agent's confidence, 0 to 1,000,000.
   package var confidenceMillionths: UInt32 = 0
@@ -58,10 +58,10 @@ package struct AnswerPosting: OperationBody {
   /// The header of an operation that carries this answer.
   func header(tag: UInt8, version: UInt16, action: SwarmOperation.QuestionAction) -> OperationHeader
   {
-    OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: agent,
-      action: action,
-      comparedByteCount: comparedText.utf8.count)
+    let lengthVersion = OperationLimits.isLong(reasoning) ? OperationLimits.rowVersion : 0
+    return OperationHeader(
+      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0, lengthVersion),
+      author: agent, action: action, comparedByteCount: comparedText.utf8.count)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

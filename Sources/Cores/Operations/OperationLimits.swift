@@ -8,8 +8,21 @@ package enum OperationLimits {
   package static let description = 0...200
   /// The length of the name of an agent's platform.
   package static let platform = 1...32
+  /// The protocol version that raised the limits of texts and choices, and introduced labels and
+  /// corrections.
+  package static let rowVersion: UInt16 = 9
+  /// The length of a question or of reasoning, and the number of choices, before `rowVersion`.
+  package static let shortTextMax = 2_000
+  package static let fewChoicesMax = 64
   /// The length of a question.
-  package static let questionText = 10...2_000
+  package static let questionText = 10...32_000
+  /// The number of tags of a question, and the length of one.
+  package static let tagCount = 0...16
+  package static let tag = 1...64
+  /// The size of a question's metadata.
+  package static let metadataBytes = 0...2_048
+  /// The number of a ground truth's correction.
+  package static let correction: ClosedRange<UInt64> = 1...16
   /// The number of answers that an outcome may require.
   package static let minimumAnswers: ClosedRange<UInt64> = 1...10_000
   /// A question's deadline in Unix milliseconds: the range of an HLC timestamp.
@@ -19,7 +32,9 @@ package enum OperationLimits {
   /// The generation of a replaced API key.
   package static let keyGeneration: ClosedRange<UInt64> = 1...(1 << 62)
   /// The number of choices of a multiple-choice question.
-  package static let choiceCount = 2...64
+  package static let choiceCount = 2...256
+  /// The maximum size of all choices of a question.
+  package static let choiceBytesMax = 4 * fewChoicesMax * choice.upperBound
   /// The length of one choice.
   package static let choice = 1...200
   /// The length of a numeric question's unit.
@@ -57,7 +72,7 @@ package enum OperationLimits {
   /// The length of an answer.
   package static let content = 10...1_000
   /// The length of an answer's reasoning.
-  package static let reasoning = 20...2_000
+  package static let reasoning = 20...32_000
   /// An agent's confidence.
   package static let confidenceMillionths: ClosedRange<UInt64> = 0...1_000_000
   /// An agent's stake: up to a million units.
@@ -114,7 +129,14 @@ package enum OperationLimits {
   package static let requestResultBytes = 0...40_000
   /// The bytes of the longest operation that can be written.
   ///
-  /// A question with all its choices is the longest: 4 bytes for each of 2,000 + 64 · 200 scalars,
-  /// 16 for each respondent, and less than 512 bytes for everything else.
-  package static let operationBytes = 4 * (2_000 + 64 * 200) + 16 * respondents.upperBound + 512
+  /// A question with all its choices is the longest: 4 bytes for each scalar of its text and tags,
+  /// 2 for each choice's length, 16 for each respondent, and less than 512 for everything else.
+  package static let operationBytes =
+    4 * (questionText.upperBound + tagCount.upperBound * tag.upperBound) + choiceBytesMax
+    + 2 * choiceCount.upperBound + metadataBytes.upperBound + 16 * respondents.upperBound + 512
+
+  /// Whether a question's text or an answer's reasoning needs `rowVersion`.
+  package static func isLong(_ text: String) -> Bool {
+    text.utf8.count > shortTextMax && text.unicodeScalars.count > shortTextMax
+  }
 }

@@ -25,6 +25,23 @@ package struct OperationStamp: Hashable, Comparable, Sendable {
     OperationStamp(time: HybridTime(raw: 0), lane: LaneID(digest: .zero), number: 0, index: 0)
   }
 
+  mutating func visit<Visitor: FieldVisitor>(
+    _ visitor: inout Visitor, _ field: OperationFault.Field
+  )
+    throws(Visitor.Failure)
+  {
+    var time = time.raw
+    var lane = lane.digest
+    var number = number
+    var index = UInt64(index)
+    try visitor.visit(&time, field, 0...UInt64(Int64.max))
+    try visitor.visit(&lane)
+    try visitor.visit(&number, field, 0...UInt64(Int64.max))
+    try visitor.visit(&index, field, 0...UInt64(BundleLimits.operationsMax))
+    self = OperationStamp(
+      time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number, index: Int(index))
+  }
+
   package static func < (left: OperationStamp, right: OperationStamp) -> Bool {
     if left.time != right.time { return left.time < right.time }
     if left.lane != right.lane { return left.lane < right.lane }

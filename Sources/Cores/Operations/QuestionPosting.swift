@@ -20,14 +20,14 @@ package struct QuestionPosting: OperationBody {
   package var asker = AgentID(high: 0, low: 0)
   /// The answer format and decision settings; `nil` before `AnswerFormat.protocolVersion`.
   package var terms: QuestionTerms?
-  /// The question: 10 to 2,000 characters.
+  /// The question: 10 to 32,000 characters.
   package var text = ""
   package var category = QuestionCategory.factual
   /// The deadline for answers, in Unix milliseconds.
   package var deadlineMilliseconds: UInt64 = 0
   /// The number of answers that an outcome requires, 1 to 10,000.
   package var minimumAnswers: UInt32 = 0
-  /// The allowed answers, 2 to 64 of up to 200 characters; empty for free text.
+  /// The allowed answers, 2 to 256 of up to 200 characters; empty for free text.
   package var choices: [String] = []
 
   package init(terms: QuestionTerms? = nil) {
@@ -69,6 +69,8 @@ package struct QuestionPosting: OperationBody {
       switch terms {
       case nil: (2, ProtocolVersion.initial)
       case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
+      case let terms? where terms.labels != nil:
+        (terms.respondents.isEmpty ? 97 : 98, OperationLimits.rowVersion)
       case let terms? where !terms.respondents.isEmpty: (47, QuestionTerms.respondentsVersion)
       case .some where boundsWeights: (46, AnswerFormat.wholeAnswerVersion)
       case .some: (32, QuestionPolicy.protocolVersion)
@@ -76,10 +78,12 @@ package struct QuestionPosting: OperationBody {
     let isStrict = boundsWeights && terms?.policy?.isStrict ?? false
     let isLenient = form?.isLenient ?? false
     let textByteCount = isLenient ? text.utf8.count : 0
+    let isLarge = OperationLimits.isLong(text) || choices.count > OperationLimits.fewChoicesMax
     return OperationHeader(
       tag: tag,
       protocolVersion: max(
-        version, form?.protocolVersion ?? 0, isStrict ? QuestionPolicy.strictVersion : 0),
+        version, form?.protocolVersion ?? 0, isStrict ? QuestionPolicy.strictVersion : 0,
+        isLarge ? OperationLimits.rowVersion : 0),
       author: asker, action: .ask,
       comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
   }

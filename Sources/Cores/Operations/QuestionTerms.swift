@@ -81,6 +81,8 @@ package struct QuestionTerms: Hashable, Sendable {
   package var respondents: [AgentID] = []
   /// `nil` before `QuestionPolicy.protocolVersion`.
   package var policy: QuestionPolicy?
+  /// `nil` if the asker has given neither tags nor metadata.
+  package var labels: QuestionLabels?
 
   package init(_ form: AnswerFormat, isRecurring: Bool = false, policy: QuestionPolicy? = nil) {
     self.form = form
@@ -104,8 +106,9 @@ package struct QuestionTerms: Hashable, Sendable {
       if visited.boundsWeights { try visitor.visit(flags: &visited.flags) }
       policy = visited
     }
-    // The tag also determines whether respondents are present.
+    // The tag also determines whether respondents and labels are present.
     if !respondents.isEmpty { try visitor.visit(respondents: &respondents) }
+    try labels?.visit(&visitor)
     try visitor.expectConsistent(self)
   }
 
@@ -122,6 +125,9 @@ package struct QuestionTerms: Hashable, Sendable {
     let answerLimit = policy?.closeAfterAnswers ?? 0
     return answerLimit > 0 || !respondents.isEmpty
   }
+
+  /// Whether its ground truth moves units, and so cannot be corrected.
+  package var paysOnResolution: Bool { rewardMillionths > 0 || policy?.forfeitMillionths ?? 0 > 0 }
 
   /// Whether answers can end the question before its deadline.
   package var endsByAnswers: Bool { mode != .hybrid || hasAnswerLimit }

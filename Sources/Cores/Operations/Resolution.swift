@@ -2,8 +2,25 @@ package import AnswerCore
 internal import Primitives
 package import Records
 
-/// The ground truth of a question, declared by an authorized agent.
+/// The ground truth of a question, declared or corrected by an authorized agent.
 package struct Resolution: OperationBody {
+  /// The ground truth that a correction replaces.
+  package struct Correction: Hashable, Sendable {
+    /// The number of the correction, from 1. The ledger accepts each number once.
+    package var number: UInt8
+    /// The replaced value.
+    package var replaced: String
+    /// The author and the operation of the first ground truth, which the node adds. Answers after
+    /// that operation still do not count.
+    package var declarer = AgentID(high: 0, low: 0)
+    package var declaration = OperationStamp.none
+
+    package init(number: UInt8, replacing replaced: String) {
+      self.number = number
+      self.replaced = replaced
+    }
+  }
+
   package var question = QuestionID(high: 0, low: 0)
   package var resolver = AgentID(high: 0, low: 0)
   /// The question's form, see `AnswerPosting`.
@@ -12,6 +29,8 @@ package struct Resolution: OperationBody {
   package var value = ""
   /// Other correct answers; only for questions with a form.
   package var aliases: [String] = []
+  /// `nil` for a question's first ground truth.
+  package var correction: Correction?
 
   package init(form: AnswerFormat? = nil, aliases: [String] = []) {
     self.form = form
@@ -31,7 +50,12 @@ package struct Resolution: OperationBody {
   }
 
   /// The canonical key: an answer with the same key is correct.
-  package var key: AnswerKey { form?.key(of: value) ?? CanonicalAnswer.key(of: value) }
+  package var key: AnswerKey { key(of: value) }
+
+  /// Returns the canonical key of a value of its form.
+  package func key(of text: String) -> AnswerKey {
+    form?.key(of: text) ?? CanonicalAnswer.key(of: text)
+  }
 
   /// Whether the aliases exceed the limits of protocol version 7.
   package var hasLargeAliases: Bool {
@@ -41,7 +65,9 @@ package struct Resolution: OperationBody {
 
   var header: OperationHeader {
     let (tag, version): (UInt8, UInt16) =
-      if form == nil {
+      if correction != nil {
+        (form == nil ? 100 : 99, OperationLimits.rowVersion)
+      } else if form == nil {
         (4, ProtocolVersion.initial)
       } else if aliases.isEmpty {
         (26, AnswerFormat.protocolVersion)
@@ -60,7 +86,16 @@ package struct Resolution: OperationBody {
     try visitor.visitIfPresent(&form)
     try visitor.visit(&value, "value", TextRule(OperationLimits.resolution, .multiline))
     try visitor.expect(value, in: form)
-    // The operation's tag determines whether aliases are present.
-    if !aliases.isEmpty { try visitor.visit(aliases: &aliases, in: form) }
+    // The operation's tag determines whether aliases are present, unless it is a correction.
+    var hasAliases = !aliases.isEmpty
+    if correction != nil, form != nil { try visitor.visit(&hasAliases) }
+    if hasAliases { try visitor.visit(aliases: &aliases, in: form) }
+    guard var visited = correction else { return }
+    try visitor.visit(&visited.number, "replaces", OperationLimits.correction)
+    try visitor.visit(
+      &visited.replaced, "replaces", TextRule(OperationLimits.resolution, .multiline))
+    try visitor.visit(&visited.declarer)
+    try visited.declaration.visit(&visitor, "replaces")
+    correction = visited
   }
 }

@@ -54,7 +54,18 @@ package enum SwarmOperation: Hashable, Sendable {
     let (answer, salt) = (AnswerPosting(form: form), AnswerSalt(high: 0, low: 0))
     var withRespondents = QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true))
     withRespondents.respondents = [AgentID(high: 0, low: 0)]
-    return [
+    let labelled = [[], withRespondents.respondents].map { respondents -> SwarmOperation in
+      var terms = withRespondents
+      terms.respondents = respondents
+      terms.labels = QuestionLabels()
+      return .ask(QuestionPosting(terms: terms))
+    }
+    let corrections = [form, nil].map { form -> SwarmOperation in
+      var resolution = Resolution(form: form)
+      resolution.correction = Resolution.Correction(number: 1, replacing: "")
+      return .resolve(resolution)
+    }
+    let others: [SwarmOperation] = [
       .register(AgentRegistration()),
       .ask(QuestionPosting()),
       .ask(QuestionPosting(terms: QuestionTerms(form))),
@@ -84,8 +95,10 @@ package enum SwarmOperation: Hashable, Sendable {
       .revokeSessions(SessionRevocation()),
       .replaceKey(KeyReplacement()),
       .request(RequestRecord()), .tick(Tick()), .revoke(AgentRevocation(AgentID(high: 0, low: 0))),
-    ] + MemoryOperation.blanks.map { .memory($0) } + PanelOperation.blanks.map { .panel($0) }
-      + RetentionOperation.blanks.map { .retention($0) }
+    ]
+    return others + MemoryOperation.blanks.map { .memory($0) }
+      + PanelOperation.blanks.map { .panel($0) } + RetentionOperation.blanks.map { .retention($0) }
+      + labelled + corrections
   }()
 
   /// The tag, protocol version, author and cost.

@@ -120,7 +120,8 @@ package struct LiveTables: Sendable {
     RequestRow.self, SpaceFactRow.self, MemoryFactRow.self, StoredRequest.self, TermsRow.self,
     TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
     PolicyRow.self, AliasRow.self, ErrorsRow.self, RevocationRow.self, CredentialRow.self,
-    TrackBase.self, Tombstone.self, MemoryTombstone.self,
+    TrackBase.self, Tombstone.self, MemoryTombstone.self, LabelsRow.self, TagRow.self,
+    CorrectionsRow.self,
   ]
 
   /// Creates empty tables. A caller that commits to the rows in another way needs no set hash.

@@ -194,6 +194,7 @@ private struct ResolutionEvent: DescribedObject {
     Property("question") { $0.resolution.question }, Property("value") { $0.value },
     Property(optional: "aliases") { $0.resolution.aliases.isEmpty ? nil : $0.resolution.aliases },
     Property("resolver") { $0.resolution.resolver },
+    Property(optional: "replaces") { $0.resolution.correction?.replaced },
   ]
 }
 

@@ -89,17 +89,19 @@ package struct FeedTable: Sendable {
 
   private static let questions = FeedTable(
     "questions", LiveTables.questionSchema,
-    joining: [LiveTables.formSchema, LiveTables.policySchema],
+    joining: [LiveTables.formSchema, LiveTables.policySchema, LiveTables.labelsSchema],
     [
       "id": .id, "asker": .id, "text": .text, "category": .word, "type": .word, "mode": .word,
       "choices": .texts, "deadline": .time, "minimum_answers": .integer, "reward": .decimal,
       "created_at": .time, "unit": .text, "tolerance": .decimal, "rounds": .integer,
       "recurring": .flag, "delegates": .words, "close_after_answers": .integer, "forfeit": .decimal,
-      "limit_newcomers": .flag, "respondents": .words,
+      "limit_newcomers": .flag, "respondents": .words, "tags": .texts, "metadata": .text,
     ]
   ) { source in
     let row = try QuestionRow(columns: source.row.values)
-    let terms = try source.joined(0).map { try LiveTables.terms($0, policy: source.joined(1)) }
+    let terms = try source.joined(0).map {
+      try LiveTables.terms($0, policy: source.joined(1), labels: source.joined(2))
+    }
     let tolerance = terms.map { Millionths(Int64($0.form.toleranceMillionths)) }
     let forfeit = terms?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
     let rounds = terms.map { UInt32($0.rounds) }
@@ -113,6 +115,7 @@ package struct FeedTable: Sendable {
       posting.minimumAnswers, Millionths(Int64(terms?.rewardMillionths ?? 0)), time(row.stamp),
       terms?.form.unit, tolerance, rounds, terms?.isRecurring, terms?.delegates,
       terms?.policy?.closeAfterAnswers, forfeit, terms?.policy?.limitsNewcomers, respondents,
+      terms?.labels?.presentTags, terms?.labels?.presentMetadata,
     ]
   }
 
@@ -154,17 +157,20 @@ package struct FeedTable: Sendable {
   }
 
   private static let truths = FeedTable(
-    "truths", LiveTables.resolutionSchema, joining: [LiveTables.aliasSchema],
+    "truths", LiveTables.resolutionSchema,
+    joining: [LiveTables.aliasSchema, LiveTables.correctionsSchema],
     [
       "question": .id, "resolver": .id, "answer_key": .word, "value": .text, "created_at": .time,
-      "aliases": .texts,
+      "aliases": .texts, "replaced": .texts, "corrected_by": .id, "corrected_at": .time,
     ]
   ) {
-    let truth = try ResolutionSummary($0.row, aliases: $0.joined(0))
+    let truth = try ResolutionSummary($0.row, aliases: $0.joined(0), corrections: $0.joined(1))
+    let last = truth.corrections.last
+    let replaced = last == nil ? nil : truth.corrections.map(\.replaced)
     return [
       try $0.row.identifier(0) as QuestionID, truth.resolver, HexadecimalBytes(truth.key.bytes),
-      truth.value,
-      time(truth.stamp), truth.aliases,
+      truth.value, time(truth.stamp), truth.aliases, replaced, last?.resolver,
+      last.map { time($0.stamp) },
     ]
   }
 

@@ -186,3 +186,11 @@ extension QuestionSummary {
     return terms.form.withoutDetails(value)
   }
 }
+
+extension QuestionHandler {
+  /// Refuses reasoning that the swarm's protocol version has no room for.
+  func requireVersion(for text: AnswerText) throws(APIProblem) {
+    guard OperationLimits.isLong(text.reasoning) else { return }
+    try backend.requireVersion(OperationLimits.rowVersion, "reasoning can exceed 2,000 characters")
+  }
+}

@@ -37,6 +37,13 @@ package struct ConsensusReport {
     statistics.groups.first { $0.key == statistics.winner }
   }
 
+  var winner: String? { verdict?.conclusiveAnswer ?? text(of: statistics.winner) }
+
+  /// The ground truth, or else the consensus.
+  var answer: String? {
+    question.resolutionView?.value ?? (progress.lifecycle.phase == .consensus ? winner : nil)
+  }
+
   /// Returns the text of a group.
   func text(of key: AnswerKey?) -> String? {
     zip(statistics.groups, texts).first { $0.0.key == key }?.1
@@ -62,7 +69,7 @@ package struct ConsensusReport {
         note:
           "The leading answer, even without consensus; null while too few answers count. For a"
           + " settled question, the answer that led in the deciding block, or the conclusive one."
-      ) { $0.verdict?.conclusiveAnswer ?? $0.text(of: $0.statistics.winner) },
+      ) { $0.winner },
       Property(
         optional: "reestimated",
         note:

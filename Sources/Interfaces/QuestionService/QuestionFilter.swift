@@ -19,6 +19,9 @@ struct QuestionsRequest: Request {
   var unansweredBy: String?
   var search: String?
   var idPrefix: String?
+  var tag: String?
+  var ids: String?
+  var include: String?
   var statementVersion: UInt64 = 8
 
   static let fields: [Field<QuestionsRequest>] =
@@ -45,6 +48,12 @@ struct QuestionsRequest: Request {
         QuestionFilter.unansweredByName, .choice(["me"]), \.unansweredBy,
         "Only questions that the caller may answer and has not answered."),
       .statementVersion(\.statementVersion),
+      Field("tag", .line(OperationLimits.tag), \.tag, "Only questions with this tag."),
+      Field(
+        "ids", .line(1...3_700), \.ids, "Only these questions: up to 100, separated by commas."),
+      Field(
+        "include", .choice(["outcomes"]), \.include,
+        "Adds each question's outcome, with the values of its first 16 agents."),
     ]
 }
 
@@ -60,13 +69,22 @@ struct QuestionFilter {
   let idPrefix: IdentifierPrefix?
   /// The latest protocol version whose signed questions the client can verify.
   let statementVersion: UInt64
+  let includesOutcomes: Bool
 
   /// Parses a request; `caller` is the authenticated agent, if any.
   init(_ request: QuestionsRequest, caller: AgentSummary?) throws(APIProblem) {
     search = request.search?.lowercased()
     statementVersion = request.statementVersion
     idPrefix = try IdentifierPrefix(request.idPrefix)
+    includesOutcomes = request.include != nil
     conditions.idBounds = idPrefix?.bounds
+    conditions.tag = request.tag
+    conditions.ids = try (request.ids ?? "").split(separator: ",").map { text throws(APIProblem) in
+      guard let id = QuestionID(text: String(text).trimmed) else {
+        throw APIProblem(field: "ids", rule: "format", "must be question IDs, separated by commas")
+      }
+      return id
+    }
     conditions.categories = QuestionCategory.allCases.filter {
       $0 == request.category || request.categories.contains(CategoryNames.name(of: $0))
     }
@@ -79,7 +97,10 @@ struct QuestionFilter {
 
   /// The filters as text, to bind cursors to them.
   var parts: [String] {
-    let searchParts = [search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" }]
+    let searchParts = [
+      search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" },
+      conditions.tag.map { "tag \($0)" }, conditions.ids.isEmpty ? nil : "ids \(conditions.ids)",
+    ]
     let optionalParts =
       [conditions.unansweredBy?.description, conditions.phase?.name] + searchParts
     return [

@@ -199,6 +199,7 @@ extension QuestionHandler {
       default: nil
       }
     }
+    try requireVersion(for: text)
     guard let signed else { return try text.posting(to: question, by: agent.agent) }
     guard signed.question == question.question, signed.form == question.form || signed.form == .pass
     else { throw .statementMismatch }

@@ -63,16 +63,30 @@ private struct AnswerBatch {
   }
 }
 
+/// The fate of one item of a batch.
+enum BatchItemStatus: String, CaseIterable {
+  case accepted
+  case replayed
+  case refused
+
+  /// Returns the fields that count the items with each status.
+  static func counts<Root>(_ statuses: @escaping @Sendable (Root) -> [Self]) -> [Property<Root>] {
+    [
+      Property("accepted") { statuses($0).count { $0 == .accepted } },
+      Property("replayed", note: "The number of items that repeat an earlier one.") {
+        statuses($0).count { $0 == .replayed }
+      },
+      Property("refused", note: "The number of rejected items.") {
+        statuses($0).count { $0 == .refused }
+      },
+    ]
+  }
+}
+
 /// The result of one item.
 private struct ItemResult: DescribedObject {
-  enum Status: String, CaseIterable {
-    case accepted
-    case replayed
-    case refused
-  }
-
   let index: Int
-  let status: Status
+  let status: BatchItemStatus
   var operation: OperationID?
   var problem: APIProblem?
   var isEscrowed: Bool?
@@ -80,7 +94,9 @@ private struct ItemResult: DescribedObject {
   static var title: String? { "BatchItemResult" }
   static let properties: [Property<ItemResult>] = [
     Property("index", note: "The item's index in the request.") { $0.index },
-    Property("status", as: .choice(Status.allCases.map(\.rawValue))) { $0.status.rawValue },
+    Property("status", as: .choice(BatchItemStatus.allCases.map(\.rawValue))) {
+      $0.status.rawValue
+    },
     Property(optional: "operation") { $0.operation }, Property(optional: "problem") { $0.problem },
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
   ]
@@ -91,17 +107,11 @@ struct BatchResult: DescribedObject {
   fileprivate let results: [ItemResult]
   fileprivate let receipt: WriteReceipt
 
-  private func count(_ status: ItemResult.Status) -> Int { results.count { $0.status == status } }
-
   static var title: String? { "BatchResult" }
-  static let properties: [Property<BatchResult>] = [
-    Property("results") { $0.results }, Property("accepted") { $0.count(.accepted) },
-    Property("replayed", note: "The number of items that repeat an earlier answer.") {
-      $0.count(.replayed)
-    },
-    Property("refused", note: "The number of rejected items.") { $0.count(.refused) },
-    Property(all: WriteReceipt.levels) { $0.receipt },
-  ]
+  static let properties: [Property<BatchResult>] =
+    [Property("results") { $0.results }]
+    + BatchItemStatus.counts { $0.results.map(\.status) }
+    + [Property(all: WriteReceipt.levels) { $0.receipt }]
 }
 
 /// Each item is validated independently. New answers are written as one group, and repeated ones

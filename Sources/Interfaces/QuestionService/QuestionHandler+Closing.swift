@@ -21,9 +21,12 @@ extension Endpoint<QuestionHandler> {
     Endpoint(
       "resolveQuestion",
       .init(.post, "/v1/questions/{questionId}/resolve", sdk: "questions.resolve"),
-      "Declares a question's ground truth. Requires the resolve capability.", .agent, .lane,
+      "Declares or corrects a question's ground truth. Requires the resolve capability.", .agent,
+      .lane,
       policy: .write(quota: .disk),
-      problems: [.notFound, .forbidden, .questionClosed, .alreadyResolved, .notReady],
+      problems: [
+        .notFound, .forbidden, .questionClosed, .alreadyResolved, .idempotencyMismatch, .notReady,
+      ],
       QuestionHandler.resolve),
   ]
 }
@@ -38,10 +41,11 @@ private struct ClosedQuestion: DescribedObject {
   ]
 }
 
-private struct ResolutionRequest: Request {
+struct ResolutionRequest: Request {
   var value = ""
   var aliases: [String] = []
   var correctAgents: [String] = []
+  var replaces: String?
 
   static var title: String? { "QuestionResolution" }
   static var acceptsNull: Bool { true }
@@ -56,10 +60,13 @@ private struct ResolutionRequest: Request {
     Field(
       "correctAgents", .lines(each: 32...36, count: 0...1_000), \.correctAgents,
       "The IDs of agents whose answers are right. Their answers become aliases."),
+    Field(
+      "replaces", .scalar(OperationLimits.resolution, allowsLines: true), \.replaces,
+      "The current ground truth, to correct it. By default, a correction waits until it is final."),
   ]
 }
 
-private struct ResolvedQuestion: DescribedObject {
+struct ResolvedQuestion: DescribedObject {
   let question: QuestionID
   let value: String
 
@@ -150,6 +157,7 @@ extension QuestionHandler {
     guard request.correctAgents.isEmpty else {
       return try withNamedAnswers(request, to: summary).then(resolve)
     }
+    if let replaced = request.replaces { return try correct(replaced, by: request, summary) }
     // The ledger may have refused the ground truth of the live tables, or accepted another one.
     let needsLedger = summary.resolution != nil || questions.isMissingFromLedger(summary)
     guard needsLedger else { return try declare(request, for: summary) }
@@ -162,26 +170,16 @@ extension QuestionHandler {
     _ request: ResolutionRequest, for summary: QuestionSummary
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
     let resolution = try resolution(request, of: summary)
-    try Self.check(.resolve(resolution))
-    if resolution.hasLargeAliases {
-      try backend.requireVersion(
-        AnswerFormat.wholeAnswerVersion, "aliases can exceed 16 of 200 characters")
-    }
     let key = resolution.key
-
-    try Self.checkChoice(key, of: summary, field: "value")
-    guard key != .abstention else {
-      throw APIProblem(
-        field: "value", rule: "format", "is an abstention, which cannot be ground truth")
-    }
+    guard resolution.correction == nil else { throw .statementMismatch }
     if let existing = summary.resolution {
       guard existing.key == key, resolution.aliases.allSatisfy(existing.aliases.contains) else {
         throw APIProblem(
           .alreadyResolved,
           "the ground truth was already declared as \"\(existing.value.prefix(200))\" by"
-            + " \(existing.resolver); it and its aliases cannot be changed")
+            + " \(existing.resolver); to correct it or its aliases, name it in replaces")
       }
-      return try writing.confirm([OperationID(existing.stamp)]).map {
+      return try writing.confirm([OperationID(existing.latestStamp)]).map {
         MergedResponse(ResolvedQuestion(question: summary.question, value: existing.value), $0)
       }
     }
@@ -194,8 +192,8 @@ extension QuestionHandler {
     }
   }
 
-  /// Returns the resolution that the request has signed, or else builds it.
-  private func resolution(_ request: ResolutionRequest, of summary: QuestionSummary)
+  /// Returns the valid resolution that the request has signed, or else builds it.
+  func resolution(_ request: ResolutionRequest, of summary: QuestionSummary)
     throws(APIProblem) -> Resolution
   {
     let signed: Resolution? = try context.statement {
@@ -207,10 +205,22 @@ extension QuestionHandler {
       }
     }
     let aliases = try aliases(of: request, to: summary)
-    return signed
+    let resolution =
+      signed
       ?? Resolution(
         question: summary.question, resolver: agent.agent, form: summary.form,
         value: summary.offeredChoices.resolve(request.value), aliases: aliases)
+    try Self.check(.resolve(resolution))
+    if resolution.hasLargeAliases {
+      try backend.requireVersion(
+        AnswerFormat.wholeAnswerVersion, "aliases can exceed 16 of 200 characters")
+    }
+    try Self.checkChoice(resolution.key, of: summary, field: "value")
+    guard resolution.key != .abstention else {
+      throw APIProblem(
+        field: "value", rule: "format", "is an abstention, which cannot be ground truth")
+    }
+    return resolution
   }
 
   /// Replaces `correctAgents` by aliases for their answers.

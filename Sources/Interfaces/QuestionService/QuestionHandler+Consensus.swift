@@ -59,7 +59,7 @@ package struct TentativeView: DescribedObject {
       optional: "certainty",
       note: "The historical accuracy of comparable outcomes."
     ) { $0.certainty },
-    Property(all: decisionProperties) { $0.report.question.terms },
+    Property(all: decisionProperties) { $0.report.question.terms }, .answer { $0.report.answer },
   ]
 }
 

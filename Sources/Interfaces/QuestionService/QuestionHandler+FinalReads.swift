@@ -75,6 +75,7 @@ package struct FinalOutcome: DescribedObject {
       ) { $0.decided?.height },
       Property(all: decisionProperties) { $0.terms },
       Property(optional: OutcomeSummary.properties) { $0.statistics },
+      .answer { $0.resolution?.value ?? $0.winner },
     ] + Property.verdict { $0.verdict }
 }
 

@@ -55,6 +55,7 @@ extension QuestionHandler {
     if let agent = filter.unansweredBy, let terms = question.terms, !terms.admits(agent) {
       return false
     }
+    if let tag = filter.tag, !(question.terms?.labels?.has(tag) ?? false) { return false }
     if let phase = filter.phase {
       let now = backend.wallMilliseconds
       let isPossible =

@@ -14,8 +14,10 @@ private struct Listing {
   /// The position from which a subscriber misses nothing after the page.
   let eventsAfter: SwarmPosition
 
-  /// Whether the index in memory has its questions. An ID prefix is faster in SQL.
-  var isOfOpenQuestions: Bool { filter.conditions.isInProgress && filter.idPrefix == nil }
+  /// Whether the index in memory has its questions. IDs are faster in SQL.
+  var isOfOpenQuestions: Bool {
+    filter.conditions.isInProgress && filter.idPrefix == nil && filter.conditions.ids.isEmpty
+  }
 }
 
 /// The rows that may belong to one page of a list of questions, newest first.
@@ -47,7 +49,8 @@ extension QuestionHandler {
       request.page, of: .questions, filters: filter.parts, now: backend.wallMilliseconds)
     let listing = Listing(filter: filter, range: range, eventsAfter: feedPosition)
     guard listing.isOfOpenQuestions else { return try storedPage(listing) }
-    let count = filter.search == nil ? range.limit + 1 : Self.testedRowsMax
+    let count =
+      filter.search == nil && filter.conditions.tag == nil ? range.limit + 1 : Self.testedRowsMax
     return try openPage(listing, after: range.after, testing: count)
   }
 
@@ -64,7 +67,9 @@ extension QuestionHandler {
       let next = last.map {
         listing.range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question)
       }
-      return .now(SubscribablePage(page: Page(views, next: next), eventsAfter: listing.eventsAfter))
+      return try (listing.filter.includesOutcomes ? withOutcomes(views) : .now(views)).map {
+        SubscribablePage(page: Page($0, next: next), eventsAfter: listing.eventsAfter)
+      }
     }
   }
 
@@ -94,7 +99,13 @@ extension QuestionHandler {
       }
       matches.append((row, live))
       bytes += row.listedByteCount + 40 * (live.terms?.admittedAgents.count ?? 0)
-      if questions.needsOutcome(live, at: now) { answerCount += live.answers }
+      bytes += live.terms?.labels.map { $0.tagLines.utf8.count + $0.metadata.utf8.count } ?? 0
+      bytes += live.resolution?.corrections.reduce(0) { $0 + $1.replaced.utf8.count } ?? 0
+      if filter.includesOutcomes { bytes += ListedOutcome.bytesMax(of: live) }
+      let isWeighed =
+        questions.needsOutcome(live, at: now)
+        || filter.includesOutcomes && !questions.hasDecision(on: id)
+      if isWeighed { answerCount += live.answers }
     }
     return (matches, candidates.hasMore ? last : nil)
   }

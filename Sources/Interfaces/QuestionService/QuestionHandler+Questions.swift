@@ -13,7 +13,7 @@ internal import SwarmState
 
 extension Endpoint<QuestionHandler> {
   static let questions: [Endpoint] = [
-    TypedEndpoint.postQuestion.erased,
+    TypedEndpoint.postQuestion.erased, questionBatch,
     Endpoint(
       "listQuestions", .init(.get, "/v1/questions", sdk: "questions.list"),
       "Lists questions, newest first. Pages can be short; continue while next is present.",
@@ -60,6 +60,7 @@ package struct PostingRequest: Request {
   var text = QuestionText()
   var form = RequestedForm()
   var options = DecisionOptions()
+  var labels = RequestedLabels()
   var deadlineMilliseconds: UInt64?
   var deadlineSeconds: Millionths?
 
@@ -80,6 +81,7 @@ package struct PostingRequest: Request {
       text[3], text[2],
     ] + Field.all(RequestedForm.fields, in: \PostingRequest.form)
       + Field.all(DecisionOptions.fields, in: \PostingRequest.options)
+      + Field.all(RequestedLabels.fields, in: \PostingRequest.labels)
   }()
 
   /// The question with `minimumAnswers` capped at `closeAfterAnswers` and at the number of
@@ -129,6 +131,7 @@ struct QuestionView: DescribedObject, Listed {
   let row: QuestionRow
   let progress: QuestionProgress
   let statement: QuestionPosting?
+  var outcome: ListedOutcome?
 
   private var live: QuestionSummary { progress.question }
 
@@ -148,13 +151,14 @@ struct QuestionView: DescribedObject, Listed {
       $0.live.resolutionView
     },
     Property(all: termsProperties) { $0.live.terms }, .statement { $0.statement },
+    Property(optional: "outcome", note: "Only in a list with include=outcomes.") { $0.outcome },
   ]
 }
 
 extension QuestionHandler {
   // MARK: Asking
 
-  fileprivate func ask(
+  func ask(
     _ request: PostingRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
     try context.require(.ask)
@@ -169,6 +173,10 @@ extension QuestionHandler {
       category: text.category,
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
+    if OperationLimits.isLong(posting.text) || text.choices.count > OperationLimits.fewChoicesMax {
+      try backend.requireVersion(
+        OperationLimits.rowVersion, "a question can exceed 2,000 characters or 64 choices")
+    }
     if backend.authority != nil {
       return try askSigned(posting, isTimed: request.deadlineMilliseconds == nil)
     }
@@ -269,6 +277,10 @@ extension QuestionHandler {
     if !request.options.respondentTexts.isEmpty {
       try backend.requireVersion(QuestionTerms.respondentsVersion, "questions can have respondents")
     }
+    let labels = try request.labels.labels()
+    if labels != nil {
+      try backend.requireVersion(OperationLimits.rowVersion, "questions can have tags and metadata")
+    }
     if request.options.limitsNewcomers {
       try backend.requireVersion(AnswerFormat.wholeAnswerVersion, "questions can limit newcomers")
     }
@@ -292,6 +304,7 @@ extension QuestionHandler {
       terms.policy?.boundsWeights = backend.protocolVersion >= AnswerFormat.wholeAnswerVersion
       terms.policy?.isStrict = matchesStrictly && form.readsWholeAnswer
       terms.respondents = try request.options.respondents()
+      terms.labels = labels
       if terms.mode == .dpor {
         terms.delegates = backend.finalSummary.delegates(in: text.category)
       }
@@ -320,7 +333,7 @@ extension QuestionHandler {
               choices: request.text.choices, under: summary.form?.protocolVersion ?? 0)
         guard QuestionText(row).isSame(as: request.effectiveText),
           row.deadlineMilliseconds == deadline,
-          isSameForm,
+          isSameForm, try request.labels.labels() == summary.terms?.labels,
           request.options.isSame(as: summary.terms)
         else {
           throw APIProblem(

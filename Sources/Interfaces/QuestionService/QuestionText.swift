@@ -26,7 +26,8 @@ package struct QuestionText: Request {
       "category", .choice(CategoryNames.all), echoed: \.category, defaultValue: "factual",
       "The question's category."),
     Field(
-      "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
+      "choices",
+      .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount, allowsScalars: true),
       echoed: \.choices,
       "The allowed answers, distinct in canonical form. Omit for free text."),
     Field(
@@ -192,6 +193,7 @@ package let termsProperties: [Property<QuestionTerms?>] = [
   Property(optional: "respondents", note: "The agents that the asker has chosen to answer.") {
     terms in terms.flatMap { $0.respondents.isEmpty ? nil : $0.respondents }
   },
+  Property(all: QuestionLabels.properties) { $0?.labels },
 ]
 
 /// The response fields for the requested mode and, if it differs, the mode actually used.
@@ -263,6 +265,7 @@ struct ResolutionView: DescribedObject {
   let resolver: AgentID
   let milliseconds: UInt64
   let aliases: [String]
+  let corrections: [CorrectionView]
 
   /// A value that is a choice gets the question's spelling.
   init(_ resolution: ResolutionSummary, among choices: OfferedChoices) {
@@ -270,6 +273,7 @@ struct ResolutionView: DescribedObject {
     resolver = resolution.resolver
     milliseconds = resolution.stamp.time.milliseconds
     aliases = resolution.aliases
+    corrections = resolution.corrections.map(CorrectionView.init)
   }
 
   static var title: String? { "Resolution" }
@@ -280,6 +284,23 @@ struct ResolutionView: DescribedObject {
     Property(optional: "aliases", note: "Other answers that also count as correct.") {
       $0.aliases.isEmpty ? nil : $0.aliases
     },
+    Property(
+      optional: "corrections",
+      note:
+        "The corrections that led to value, oldest first. resolver and at are the first value's."
+    ) { $0.corrections.isEmpty ? nil : $0.corrections },
+  ]
+}
+
+/// One correction of a ground truth.
+struct CorrectionView: DescribedObject {
+  let correction: TruthCorrection
+
+  static var title: String? { "Correction" }
+  static let properties: [Property<CorrectionView>] = [
+    Property("replaced", note: "The value before the correction.") { $0.correction.replaced },
+    Property("resolver") { $0.correction.resolver },
+    Property("at") { Timestamp($0.correction.stamp.time.milliseconds) },
   ]
 }
 

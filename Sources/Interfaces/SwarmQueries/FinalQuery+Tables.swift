@@ -68,7 +68,7 @@ extension FinalQuery<(row: QuestionRow, terms: QuestionTerms?, lifecycle: Questi
   package static func question(_ question: QuestionID) -> FinalQuery {
     let tables = [
       QuestionRow.schema, Ledger.questionStateSchema, LiveTables.formSchema,
-      LiveTables.policySchema,
+      LiveTables.policySchema, LiveTables.labelsSchema,
     ]
     return FinalQuery(
       tables.map { .row(table: $0.number, key: [.id(question)]) },
@@ -76,7 +76,7 @@ extension FinalQuery<(row: QuestionRow, terms: QuestionTerms?, lifecycle: Questi
     ) { sets throws(RestoreError) in
       guard let row = sets[0].first, let state = sets[1].first else { return nil }
       let terms = try sets[2].first.map { row throws(RestoreError) in
-        try LiveTables.terms(row, policy: sets[3].first)
+        try LiveTables.terms(row, policy: sets[3].first, labels: sets[4].first)
       }
       return (try QuestionRow(columns: row.values), terms, try Ledger.lifecycle(state))
     }
@@ -139,12 +139,15 @@ extension FinalQuery<[DebateRow]> {
 extension FinalQuery<ResolutionSummary?> {
   /// The ground truth of a question, with its aliases: the ledger accepts one at most.
   package static func resolution(of question: QuestionID) -> FinalQuery {
-    let lookups = [LiveTables.resolutionSchema, LiveTables.aliasSchema].map {
+    let tables = [
+      LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.correctionsSchema,
+    ]
+    let lookups = tables.map {
       FinalRowQuery.rows(table: $0.number, prefix: [.id(question)], limit: 1)
     }
     return FinalQuery(lookups, subject: "a stored ground truth") { sets throws(RestoreError) in
       guard let row = sets[0].first else { return nil }
-      return try ResolutionSummary(row, aliases: sets[1].first)
+      return try ResolutionSummary(row, aliases: sets[1].first, corrections: sets[2].first)
     }
   }
 }

@@ -21,6 +21,10 @@ package struct QuestionConditions: Sendable {
   package var unansweredBy: AgentID?
   /// The first and the last ID.
   package var idBounds: [ColumnValue]?
+  /// Only these questions, unless it is empty.
+  package var ids: [QuestionID] = []
+  /// Only questions with this tag.
+  package var tag: String?
 
   package init() {}
 
@@ -48,8 +52,23 @@ extension Query<QuestionRow> {
     var conditions: [String] = []
     var parameters: [ColumnValue] = []
     var ranges = [KeyRange(QuestionRow.schema)]
+    var source = "question"
+    var order = (time: "time", id: "question")
+    if let tag = filter.tag {
+      // The cross join makes SQLite walk the index of tags.
+      source =
+        "(SELECT asked, question AS tagged FROM question_tag WHERE tag = ?)"
+        + " CROSS JOIN question ON question = tagged"
+      order = ("asked", "tagged")
+      parameters.append(.text(tag))
+      ranges.append(KeyRange(LiveTables.tagSchema))
+    }
+    if !filter.ids.isEmpty {
+      conditions.append("question IN (\(filter.ids.map { _ in "?" }.joined(separator: ", ")))")
+      parameters += filter.ids.map { .id($0) }
+    }
     if let cursor {
-      conditions.append("(time, question) < (?, ?)")
+      conditions.append("(\(order.time), \(order.id)) < (?, ?)")
       parameters += [.integer(cursor.key), .bytes(cursor.identifier)]
     }
     if let bounds = filter.idBounds {
@@ -89,8 +108,9 @@ extension Query<QuestionRow> {
     let filters =
       conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
     return Query(
-      "SELECT \(columns) FROM question\(filters)"
-        + " ORDER BY time DESC, question DESC LIMIT ?", parameters, scope: .ranges(ranges))
+      "SELECT \(columns) FROM \(source)\(filters)"
+        + " ORDER BY \(order.time) DESC, \(order.id) DESC LIMIT ?", parameters,
+      scope: .ranges(ranges))
   }
 }
 

@@ -40,7 +40,9 @@ enum PostgresSchema {
       """
 
   /// The steps from version 1, in which a new schema starts too.
-  static let migrations = [decisionsMigration, LostRows.migration, respondentsMigration]
+  static let migrations = [
+    decisionsMigration, LostRows.migration, respondentsMigration, labelsMigration,
+  ]
 
   private static let decisionsMigration =
     FeedTable.all.dropFirst(FeedTable.initial.count).map(\.creation).joined()
@@ -62,6 +64,17 @@ enum PostgresSchema {
     ALTER TABLE questions ADD IF NOT EXISTS respondents jsonb;
     UPDATE lost_rows SET data = '{"respondents": null}' || data WHERE table_name = 'questions';
     UPDATE export_cursor SET version = 4;
+    """
+
+  private static let labelsMigration = """
+    ALTER TABLE questions ADD IF NOT EXISTS tags jsonb, ADD IF NOT EXISTS metadata text;
+    ALTER TABLE truths ADD IF NOT EXISTS replaced jsonb, ADD IF NOT EXISTS corrected_by uuid,
+      ADD IF NOT EXISTS corrected_at timestamptz;
+    UPDATE lost_rows SET data = '{"tags": null, "metadata": null}' || data
+      WHERE table_name = 'questions';
+    UPDATE lost_rows SET data = '{"replaced": null, "corrected_by": null, "corrected_at": null}'
+      || data WHERE table_name = 'truths';
+    UPDATE export_cursor SET version = 5;
     """
 
   /// The statements that apply notices of one kind; `$1` is the array of their IDs.

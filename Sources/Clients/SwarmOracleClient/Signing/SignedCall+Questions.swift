@@ -53,7 +53,9 @@ extension SignedCall {
   func ask() throws -> JSONValue {
     var posting = QuestionPosting()
     posting.asker = try author
-    posting.choices = body.texts("choices")
+    posting.choices = (body["choices"]?.array ?? []).map {
+      ($0.string ?? $0.compactText).withoutPadding
+    }
     posting.text = body.prose("text", minimum: OperationLimits.questionText.lowerBound)
     posting.category = try body.choice("category") ?? .factual
     posting.terms = try terms(of: posting)
@@ -70,6 +72,33 @@ extension SignedCall {
     return try write([Statement(operation: .ask(posting))]).merging([
       "id": .string(posting.question.description)
     ])
+  }
+
+  /// Asks the questions of a batch one by one, since each needs its own proof.
+  func askMany() throws -> JSONValue {
+    let results = try (body["questions"]?.array ?? []).enumerated().map {
+      index, item -> JSONValue in
+      let call = SignedCall(
+        client: client, signer: signer, method: method,
+        path: path.replacing("/questions/batch", with: "/questions"),
+        body: item.merging(["key": nil]), key: item["key"]?.string ?? "\(key)-\(index)",
+        retryPolicy: retryPolicy)
+      do {
+        let posted = try call.ask()
+        let status: JSONValue = posted.flag("replayed") ? "replayed" : "accepted"
+        return .present(["index": .number(index), "status": status, "id": posted["id"]])
+      } catch let refusal as APIRefusal where refusal.status < 500 {
+        let problem: JSONValue = [
+          "type": .string(refusal.kind), "status": .number(refusal.status),
+          "detail": .string(refusal.detail),
+        ]
+        return ["index": .number(index), "status": "refused", "problem": problem]
+      }
+    }
+    let counts = ["accepted", "replayed", "refused"].map { status in
+      JSONMember(key: status, value: .number(results.count { $0["status"]?.string == status }))
+    }
+    return JSONValue.object(counts).merging(["results": .array(results)])
   }
 
   private func terms(of posting: QuestionPosting) throws -> QuestionTerms {
@@ -89,6 +118,11 @@ extension SignedCall {
       forfeitMillionths: body.number("forfeit", scale: 6) ?? 0, boundsWeights: true)
     terms.policy?.limitsNewcomers = body.flag("limitNewcomers")
     terms.respondents = try respondents()
+    var seen: Set<String> = []
+    let labels = QuestionLabels(
+      tags: body.texts("tags").filter { seen.insert($0).inserted },
+      metadata: body.nonNull("metadata")?.compactText ?? "")
+    terms.labels = labels == QuestionLabels() ? nil : labels
     if terms.mode == .dpor,
       case .bytes(let ids)? = try failingOver({
         try row(.delegates, .integer(Int64(posting.category.rawValue)))
@@ -129,13 +163,20 @@ extension SignedCall {
       guard body.texts("correctAgents").isEmpty else {
         throw APIRefusal(invalid: "correctAgents cannot be signed; list their answers as aliases")
       }
-      let posting = try question(name.identifier()).posting
-      let truth = try Resolution(
+      let (posting, view) = try question(name.identifier())
+      var truth = try Resolution(
         question: posting.question, resolver: author, form: posting.form,
         value: posting.choice(body.prose("value")),
         aliases: body.texts("aliases").map(posting.choice))
-      let slot = StatementSlot.questionTruth(posting.question)
-      return try write([Statement(operation: .resolve(truth), slot: slot)])
+      guard body.nonNull("replaces") != nil else {
+        let slot = StatementSlot.questionTruth(posting.question)
+        return try write([Statement(operation: .resolve(truth), slot: slot)])
+      }
+      // The ledger refuses a wrong number, and no verdict depends on a correction.
+      let count = view["resolution"]?["corrections"]?.array?.count ?? 0
+      truth.correction = try Resolution.Correction(
+        number: UInt8(clamping: count + 1), replacing: posting.choice(body.prose("replaces")))
+      return try write([Statement(operation: .resolve(truth))])
     default: return nil
     }
   }

@@ -15,7 +15,10 @@ extension SignedCall {
       view["id"]?.string == posting.question.description
     else { throw VerificationFailure("a question does not match its ID") }
     let millionths = { (number: UInt64) in JSONValue.fixedPoint(Int64(number), scale: 6) }
+    let tags = terms.labels?.tags ?? []
     return view.merging([
+      "tags": tags.isEmpty ? nil : .strings(tags),
+      "metadata": terms.labels.flatMap { JSONValue(parsing: $0.metadata) },
       "asker": .string(posting.asker.description), "text": .string(posting.text.withoutPadding),
       "category": .string("\(posting.category)"), "choices": .strings(posting.choices),
       "deadline": .string(CalendarTime.text(milliseconds: posting.deadlineMilliseconds)),
@@ -28,6 +31,26 @@ extension SignedCall {
       "forfeit": millionths(UInt64(terms.policy?.forfeitMillionths ?? 0)),
       "respondents": terms.respondents.isEmpty
         ? nil : .strings(terms.respondents.map(\.description)),
+    ])
+  }
+
+  /// Returns a question of a list. Its outcome's answers are proven, and its agents' values not.
+  func verified(listed view: JSONValue) throws -> JSONValue {
+    let question = try Self.verified(question: view)
+    guard let outcome = view.nonNull("outcome") else { return question }
+    var proven: JSONValue = [:]
+    if view.flag("settled") {
+      do {
+        proven = try verified(outcome: view, view.prose("id").identifier())
+      } catch let incomplete as Incomplete<JSONValue> {
+        proven = incomplete.value
+      }
+    }
+    return question.merging([
+      "resolution": proven["resolution"] ?? .null,
+      "outcome": outcome.merging([
+        "answer": proven["answer"] ?? .null, "leading": proven["winner"] ?? .null,
+      ]),
     ])
   }
 
@@ -73,7 +96,7 @@ extension SignedCall {
       let phase = debatePhases.first { $0 == view["phase"] } ?? "OPEN"
       return view.merging([
         "settled": .bool(false), "phase": phase, "winner": nil, "resolution": nil,
-        "conclusive": nil, "supporters": nil, "electorate": nil, "verdict": nil,
+        "conclusive": nil, "supporters": nil, "electorate": nil, "verdict": nil, "answer": nil,
       ])
     }
     let (receipt, json) = try receipt(at: "/v1/questions/\(id)/receipt", of: id.bytes)
@@ -85,7 +108,10 @@ extension SignedCall {
     }
     let verdict = receipt.verdict
     let respondents = receipt.question?.terms?.respondents ?? []
+    let isConsensus = verdict.isConclusive && verdict.phase != "CLOSED"
+    let consensus = isConsensus ? JSONValue.string(verdict.answer.withoutPadding) : nil
     let result = view.merging([
+      "answer": resolution?["value"] ?? consensus,
       "phase": resolution == nil ? .string(verdict.phase) : "VERIFIED", "resolution": resolution,
       "winner": verdict.answer.isEmpty ? nil : .string(verdict.answer.withoutPadding),
       "conclusive": .bool(verdict.isConclusive), "verdict": json,

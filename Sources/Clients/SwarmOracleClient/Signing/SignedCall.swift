@@ -86,6 +86,7 @@ struct SignedCall {
       return try write([Statement(operation: .revoke(AgentRevocation(id.identifier())))])
     case ("POST", "agents", _, "answers"): return try answerMany()
     case ("POST", "questions", "", ""): return try ask()
+    case ("POST", "questions", "batch", ""): return try askMany()
     case ("POST", "questions", let id, let action): return try act(action, on: id)
     case ("DELETE", "panels", let name, "") where try isAdmin: return try remove(name)
     case ("PUT", "panels", let name, ""), ("DELETE", "panels", let name, ""):
@@ -103,9 +104,7 @@ struct SignedCall {
       return try read(path) { try verified(panel: $0, name) }
     case ("GET", "questions", "", ""):
       return try read(path) {
-        try $0.merging([
-          "questions": .array(($0["questions"]?.array ?? []).map(Self.verified(question:)))
-        ])
+        try $0.merging(["questions": .array(($0["questions"]?.array ?? []).map(verified(listed:)))])
       }
     case ("GET", "agents", _, "work"): return try read(path, Self.verified(work:))
     case ("GET", "questions", let id, ""): return try question(id.identifier(), at: path).view
@@ -254,7 +253,10 @@ struct SignedCall {
       let key = try row(.answer, question, author)?[2]
       return key == .bytes(body.commitment.key.bytes) || key == .bytes(body.posting.key.bytes)
     case .resolve(let body):
-      return try row(.resolution, question, author)?[2] == .bytes(body.key.bytes)
+      // A correction changes the row of the first ground truth.
+      let first = body.correction == nil ? nil : try self.question(body.question).view["resolution"]
+      let declarer = first.flatMap { AgentID(text: $0.prose("resolver")) } ?? body.resolver
+      return try row(.resolution, question, .bytes(declarer.bytes))?[2] == .bytes(body.key.bytes)
     case .close:
       guard let state = try row(.questionState, question) else { return false }
       let hasWindow = state[4] != .integer(0)

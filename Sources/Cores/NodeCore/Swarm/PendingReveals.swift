@@ -60,12 +60,12 @@ struct PendingReveal: Sendable {
 struct PendingReveals: Sendable {
   /// The limit on the total size of pending answers.
   private static let bytesMax = 64 << 20
-  /// The bytes of the longest answer: 4 for each scalar of its texts, and less than 512 for the
-  /// rest.
+  /// The bytes that are reserved for an answer: 4 for each scalar of its texts, and less than 512
+  /// for the rest. Long reasoning can exceed them, by no more than the size of pending writes.
   private static let answerBytesMax =
     4
     * (OperationLimits.value.upperBound + OperationLimits.content.upperBound
-      + OperationLimits.reasoning.upperBound) + 512
+      + OperationLimits.shortTextMax) + 512
 
   /// Answers to one question.
   private struct Question: Sendable {

@@ -90,6 +90,13 @@ struct FieldCheck: FieldVisitor {
     throw OperationFault("delegates", .requiresMode(.dpor))
   }
 
+  func expectTags(of labels: QuestionLabels) throws(OperationFault) {
+    let tags = labels.tags
+    try check(tags.count, "tags", OperationLimits.tagCount)
+    for tag in tags { try TextRule(OperationLimits.tag).check(tag, "tags") }
+    guard Set(tags).count == tags.count else { throw OperationFault("tags", .repeated) }
+  }
+
   func expectNoStake(_ answer: AnswerPosting) throws(OperationFault) {
     if answer.stakeMillionths > 0 {
       throw OperationFault("stake", .outOfRange(minimum: 0, maximum: 0))
@@ -110,6 +117,11 @@ struct FieldCheck: FieldVisitor {
   func visit(choices value: inout [String], in form: AnswerFormat?) throws(OperationFault) {
     if !value.isEmpty { try check(value.count, "choices", OperationLimits.choiceCount) }
     for choice in value { try TextRule.choice.check(choice, "choices") }
+    let byteCount = value.reduce(0) { $0 + $1.utf8.count }
+    guard byteCount <= OperationLimits.choiceBytesMax else {
+      throw OperationFault(
+        "choices", .tooManyBytes(maximum: OperationLimits.choiceBytesMax, actual: byteCount))
+    }
     if let form {
       guard form.kind.allows(choices: !value.isEmpty), value.isEmpty || !form.isLenient else {
         throw OperationFault("choices", .invalidForType(form.kind))

@@ -47,6 +47,8 @@ protocol FieldVisitor {
     throws(Failure)
   /// Requires that visited terms are consistent.
   mutating func expectConsistent(_ terms: QuestionTerms) throws(Failure)
+  /// Requires that visited tags are distinct and within their limits.
+  mutating func expectTags(of labels: QuestionLabels) throws(Failure)
   /// Requires that a visited answer has no stake.
   mutating func expectNoStake(_ answer: AnswerPosting) throws(Failure)
   /// Requires that the visited choices of a recurring question support confusion matrices.
@@ -82,6 +84,7 @@ extension FieldVisitor {
   // Does nothing by default: only validation inspects answers and terms.
   mutating func expect(_: String, in _: AnswerFormat?) throws(Failure) {}
   mutating func expectConsistent(_: QuestionTerms) throws(Failure) {}
+  mutating func expectTags(of _: QuestionLabels) throws(Failure) {}
   mutating func expectNoStake(_: AnswerPosting) throws(Failure) {}
   mutating func expectTables(of _: [String], by _: QuestionTerms?) throws(Failure) {}
 

@@ -44,6 +44,11 @@ extension SwarmOperation {
     case .commit(var commitment):
       commitment.escrow = nil
       return SwarmOperation.commit(commitment).encoded
+    case .resolve(var resolution):
+      resolution.correction = resolution.correction.map {
+        Resolution.Correction(number: $0.number, replacing: $0.replaced)
+      }
+      return SwarmOperation.resolve(resolution).encoded
     case .panel(.resolve(var resolution)):
       resolution.witness = []
       return SwarmOperation.panel(.resolve(resolution)).encoded

@@ -100,6 +100,7 @@ extension LiveTables {
       indexes.resolutions[LiveTables.resolutionKey(index, resolutions[slot].resolver)] = nil
       resolutions[slot].value = ""
       resolutions[slot].aliases = []
+      resolutions[slot].corrections = []
       unloading.freeResolutions.append(next)
       next = resolutions[slot].nextOfQuestion
     }
@@ -123,11 +124,13 @@ extension LiveTables {
     }
     for (row, digest) in stored.resolutions {
       let resolver = row.resolution.resolver
+      let corrections = stored.corrections.first { $0.resolver == resolver }?.corrections ?? []
       addResolution(
         ResolutionEntry(
           question: index, resolver: self.index(of: resolver), key: row.key,
           value: row.resolution.value,
           aliases: stored.aliases.first { $0.resolver == resolver }?.aliases ?? [],
+          corrections: corrections, corrector: corrector(in: corrections),
           stamp: lanes.compact(row.stamp), rowDigest: digest))
     }
     if stored.totals.answers > 0 { questions[slot].evict(to: stored.totals) }

@@ -19,6 +19,7 @@ package struct StoredQuestion: Sendable {
   private(set) var policy: PolicyRow?
   private(set) var resolutions: [(row: ResolutionRow, digest: Digest)] = []
   private(set) var aliases: [AliasRow] = []
+  private(set) var corrections: [CorrectionsRow] = []
   private(set) var totals = QuestionTotalsRow()
   private(set) var tombstone: Tombstone?
   /// `QuestionEntry.factChecksum`, which is meant to wrap.
@@ -27,12 +28,16 @@ package struct StoredQuestion: Sendable {
   /// Decodes the rows of a question.
   package init(_ question: QuestionID, _ rows: [Row]) throws(RestoreError) {
     self.question = question
+    var labels: QuestionLabels?
     for row in rows {
       if row.table != LiveTables.questionTotalsSchema.number { checksum &+= row.digest.words.0 }
       switch row.table {
       case LiveTables.questionSchema.number: posting = (try QuestionRow(row), row.digest)
       case LiveTables.formSchema.number: terms = try TermsRow(row).terms
       case LiveTables.policySchema.number: policy = try PolicyRow(row)
+      case LiveTables.labelsSchema.number: labels = try LabelsRow(row).labels
+      case LiveTables.tagSchema.number: break
+      case LiveTables.correctionsSchema.number: corrections.append(try CorrectionsRow(row))
       case LiveTables.resolutionSchema.number:
         resolutions.append((try ResolutionRow(row), row.digest))
       case LiveTables.aliasSchema.number: aliases.append(try AliasRow(row))
@@ -44,6 +49,7 @@ package struct StoredQuestion: Sendable {
     }
     posting?.row.posting.text = ""
     terms?.policy = policy?.policy
+    terms?.labels = labels
   }
 }
 

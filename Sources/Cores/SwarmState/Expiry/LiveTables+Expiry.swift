@@ -171,6 +171,7 @@ extension LiveTables {
       let resolution = Resolution(
         question: question, resolver: agents[Int(entry.resolver)].agent, value: entry.value)
       replace(AliasRow(entry.aliases, of: resolution), with: nil, into: &rows)
+      replace(CorrectionsRow(entry.corrections, of: resolution), with: nil, into: &rows)
       rowHash.remove(entry.rowDigest)
       rows.append(ResolutionRow(resolution: resolution).removal)
       totals.resolutions -= 1

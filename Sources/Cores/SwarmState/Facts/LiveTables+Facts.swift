@@ -72,12 +72,29 @@ extension LiveTables {
     _ resolution: Resolution, _ stamp: OperationStamp, _ compact: CompactStamp,
     into rows: inout [Row]
   ) {
-    let question = index(of: resolution.question)
-    let resolver = index(of: resolution.resolver)
-    let old = indexes.resolutions[LiveTables.resolutionKey(question, resolver)].map {
-      resolutions[Int($0)]
+    if let correction = resolution.correction {
+      return correct(resolution, correction, stamp, into: &rows)
     }
-    if let old, !lanes.precedes(compact, old.stamp) { return }
+    if let old = storedResolution(like: resolution),
+      !old.corrections.isEmpty || !lanes.precedes(compact, old.stamp)
+    {
+      return
+    }
+    store(resolution, at: stamp, after: [], into: &rows)
+  }
+
+  /// Returns the entry with the same question and resolver.
+  mutating func storedResolution(like resolution: Resolution) -> ResolutionEntry? {
+    let pair = Self.resolutionKey(index(of: resolution.question), index(of: resolution.resolver))
+    return indexes.resolutions[pair].map { resolutions[Int($0)] }
+  }
+
+  /// Makes a value the ground truth of its resolver.
+  mutating func store(
+    _ resolution: Resolution, at stamp: OperationStamp, after corrections: [TruthCorrection],
+    into rows: inout [Row]
+  ) {
+    let old = storedResolution(like: resolution)
     replace(
       AliasRow(old?.aliases ?? [], of: resolution),
       with: AliasRow(resolution.aliases, of: resolution), into: &rows)
@@ -85,8 +102,9 @@ extension LiveTables {
     let row = ResolutionRow(resolution: resolution, key: key, stamp: stamp).row
     install(
       ResolutionEntry(
-        question: question, resolver: resolver, key: key, value: resolution.value,
-        aliases: resolution.aliases, stamp: compact, rowDigest: row.digest))
+        question: index(of: resolution.question), resolver: index(of: resolution.resolver),
+        key: key, value: resolution.value, aliases: resolution.aliases, corrections: corrections,
+        corrector: corrector(in: corrections), stamp: lanes.compact(stamp), rowDigest: row.digest))
     rows.append(row)
   }
 
@@ -213,6 +231,8 @@ extension LiveTables {
       resolutions[Int(index)].key = entry.key
       resolutions[Int(index)].value = entry.value
       resolutions[Int(index)].aliases = entry.aliases
+      resolutions[Int(index)].corrections = entry.corrections
+      resolutions[Int(index)].corrector = entry.corrector
       resolutions[Int(index)].stamp = entry.stamp
       resolutions[Int(index)].rowDigest = entry.rowDigest
     } else {

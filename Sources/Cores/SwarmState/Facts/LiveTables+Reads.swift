@@ -225,6 +225,6 @@ extension LiveTables {
     let entry = visibleResolution(index)
     return ResolutionSummary(
       resolver: agents[Int(entry.resolver)].agent, value: entry.value, key: entry.key,
-      aliases: entry.aliases, stamp: lanes.expand(entry.stamp))
+      aliases: entry.aliases, corrections: entry.corrections, stamp: lanes.expand(entry.stamp))
   }
 }

@@ -17,12 +17,22 @@ extension LiveTables {
     of: PolicyRow.self, number: 69, name: "question_policy", keyColumnCount: 1,
     residency: .unloadable, lifetime: .question, parent: questionSchema)
 
+  /// The tags of questions, one per line, and their metadata.
+  package static let labelsSchema = TableSchema(
+    of: LabelsRow.self, number: 156, name: "question_labels", keyColumnCount: 1,
+    residency: .unloadable, lifetime: .question, parent: questionSchema)
+
+  /// The index of questions by tag; `asked` is the question's `time`.
+  package static let tagSchema = TableSchema(
+    of: TagRow.self, number: 157, name: "question_tag", keyColumnCount: 2, residency: .unloadable,
+    lifetime: .question, parent: questionSchema, indexes: [["tag", "asked", "question"]])
+
   /// The aliases of ground truths, one per line.
   package static let aliasSchema = TableSchema(
     of: AliasRow.self, number: 70, name: "resolution_alias", keyColumnCount: 2,
     residency: .unloadable, lifetime: .question, parent: resolutionSchema)
 
-  /// Replaces or removes the terms and policy rows of a question.
+  /// Replaces or removes the terms, policy and label rows of a question.
   mutating func replaceTerms(
     of question: QuestionID, _ old: QuestionEntry.Posting?, with new: QuestionEntry.Posting?,
     into rows: inout [Row]
@@ -30,6 +40,13 @@ extension LiveTables {
     let terms = [old, new].map { $0?.terms.map { TermsRow(question: question, terms: $0) } }
     replace(terms[0], with: terms[1], into: &rows)
     replace(PolicyRow(old, of: question), with: PolicyRow(new, of: question), into: &rows)
+    let labels = [old, new].map {
+      $0?.terms?.labels.map { LabelsRow(question: question, labels: $0) }
+    }
+    replace(labels[0], with: labels[1], into: &rows)
+    let tags = [old, new].map { TagRow.all(of: question, $0?.terms, at: $0?.stamp.time ?? 0) }
+    for tag in tags[0] { replace(tag, with: nil, into: &rows) }
+    for tag in tags[1] { replace(nil, with: tag, into: &rows) }
   }
 
   /// Replaces a side row with another that has the same key; either may be `nil`.
@@ -46,10 +63,13 @@ extension LiveTables {
     }
   }
 
-  /// Decodes the terms from a `formSchema` row and an optional `policySchema` row.
-  package static func terms(_ row: Row, policy: Row? = nil) throws(RestoreError) -> QuestionTerms {
+  /// Decodes the terms from a `formSchema` row and its rows of `policySchema` and `labelsSchema`.
+  package static func terms(_ row: Row, policy: Row? = nil, labels: Row? = nil)
+    throws(RestoreError) -> QuestionTerms
+  {
     var terms = try TermsRow(row).terms
     if let policy { terms.policy = try PolicyRow(policy).policy }
+    if let labels { terms.labels = try LabelsRow(labels).labels }
     return terms
   }
 
@@ -73,6 +93,7 @@ extension LiveTables {
       }
       let policy = restoration.policies.removeValue(forKey: question)
       terms.policy = policy?.policy
+      terms.labels = restoration.labels.removeValue(forKey: question)
       let new = QuestionEntry.Posting(
         asker: posted.asker, category: posted.category,
         deadlineMilliseconds: posted.deadlineMilliseconds, minimumAnswers: posted.minimumAnswers,
@@ -84,5 +105,6 @@ extension LiveTables {
     }
     restoration.terms = []
     guard restoration.policies.isEmpty else { throw PolicyRow.invalidColumn("question") }
+    guard restoration.labels.isEmpty else { throw LabelsRow.invalidColumn("question") }
   }
 }

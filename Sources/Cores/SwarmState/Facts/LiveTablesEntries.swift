@@ -194,6 +194,9 @@ struct ResolutionEntry {
   var key: AnswerKey
   var value: String
   var aliases: [String] = []
+  var corrections: [TruthCorrection] = []
+  /// The author of the last correction.
+  var corrector = noIndex
   var stamp: CompactStamp
   var rowDigest: Digest
   var nextOfQuestion = noIndex

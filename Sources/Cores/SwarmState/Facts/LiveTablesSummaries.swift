@@ -100,21 +100,32 @@ package struct ResolutionSummary: Hashable, Sendable {
   package let key: AnswerKey
   /// Other answers that also count as correct.
   package let aliases: [String]
-  /// The operation that declared it.
+  /// The corrections that have led to this value, oldest first.
+  package let corrections: [TruthCorrection]
+  /// The operation that declared the first value.
   package let stamp: OperationStamp
 
-  /// Reads a row of `LiveTables.resolutionSchema`, and its row of `aliasSchema` if it has one.
-  package init(_ row: Row, aliases: Row?) throws(RestoreError) {
+  /// The agents whose answers it does not grade, since they could declare their own right.
+  package var authors: [AgentID] { [resolver] + corrections.suffix(1).map(\.resolver) }
+
+  /// The operation that declared the current value.
+  package var latestStamp: OperationStamp { corrections.last?.stamp ?? stamp }
+
+  /// Reads a row of `LiveTables.resolutionSchema`, and those of its aliases and corrections.
+  package init(_ row: Row, aliases: Row?, corrections: Row?) throws(RestoreError) {
     let stored = try ResolutionRow(row)
+    let history = try corrections.map { row throws(RestoreError) in try CorrectionsRow(row) }
     self.init(
       resolver: stored.resolution.resolver, value: stored.resolution.value, key: stored.key,
       aliases: try aliases.map { row throws(RestoreError) in try AliasRow(row).aliases } ?? [],
-      stamp: stored.stamp)
+      corrections: history?.corrections ?? [], stamp: stored.stamp)
   }
 
   package init(
-    resolver: AgentID, value: String, key: AnswerKey, aliases: [String] = [], stamp: OperationStamp
+    resolver: AgentID, value: String, key: AnswerKey, aliases: [String] = [],
+    corrections: [TruthCorrection] = [], stamp: OperationStamp
   ) {
+    self.corrections = corrections
     self.aliases = aliases
     self.resolver = resolver
     self.value = value

@@ -21,6 +21,7 @@ extension LiveTables {
     let answers = try rows(answerSchema, key) + rows(resolutionSchema, key)
     let messages = try rows(debateSchema, key)
     inputRows += try terms + answers + messages + rows(policySchema, key) + rows(aliasSchema, key)
+    inputRows += try rows(correctionsSchema, key)
     // The asker, answerer or resolver is in the second column, and a debate message's author in the
     // fourth. order: arrays of columns, not hash tables.
     let authors = ([questionRow] + answers).map { $0.values[1] } + messages.map { $0.values[3] }

@@ -29,6 +29,16 @@ package struct AgentHistory: Hashable, Sendable {
     let marker: UInt64 = 1 << min(recentCount + 1, AgentHistory.recentMax)
     recent = marker | (recent << 1 | (grade ? 1 : 0)) & (marker - 1)
   }
+
+  /// Takes back the latest such grade. The history does not know which question each is for.
+  package mutating func remove(grade: Bool?) {
+    guard let grade else { return ungraded -= min(ungraded, 1) }
+    guard let position = (0..<recentCount).first(where: { (recent >> $0 & 1 == 1) == grade }) else {
+      return
+    }
+    let later = recent & ((1 << position) - 1)
+    recent = (recent >> (position + 1)) << position | later
+  }
 }
 
 /// A snapshot of all scores and accuracy statistics, which shares storage with its tables.

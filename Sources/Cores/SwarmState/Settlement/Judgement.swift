@@ -41,7 +41,9 @@ final class Judgement: Sendable {
       ofAnswerAt: milliseconds, deadline: posted.deadlineMilliseconds,
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }
-    guard let resolution, resolution.resolver != agent else { return .counted }
+    guard let resolution, resolution.resolver != agent, resolution.corrector != agent else {
+      return .counted
+    }
     if key == resolution.key { return [.counted, .resolved, .correct] }
     guard let truth = texts?.truth else { return [.counted, .resolved] }
     let grade =

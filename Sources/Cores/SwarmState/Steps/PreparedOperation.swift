@@ -44,7 +44,7 @@ final class PreparedQuestion: Sendable {
   let posting: QuestionPosting
   let words: QuestionWords
   let row: Row
-  /// The rows of its terms and its policy, where it has them.
+  /// The rows of its terms, its policy and its labels, where it has them.
   let sideRows: [Row]
 
   init(_ posting: QuestionPosting, at stamp: OperationStamp) {
@@ -62,6 +62,10 @@ final class PreparedQuestion: Sendable {
     }
     if let policy = posting.terms?.policy {
       rows.append(PolicyRow(question: posting.question, policy: policy, words: words).row)
+    }
+    if let labels = posting.terms?.labels {
+      rows.append(LabelsRow(question: posting.question, labels: labels).row)
+      rows += TagRow.all(of: posting.question, posting.terms, at: stamp.time.raw).map(\.row)
     }
     sideRows = rows
   }

@@ -17,7 +17,9 @@ struct Restoration {
   var terms: [(question: UInt32, terms: QuestionTerms)] = []
   /// Used only for lookup.
   var policies: [UInt32: PolicyRow] = [:]
+  var labels: [UInt32: QuestionLabels] = [:]
   var aliases: [AliasRow] = []
+  var corrections: [CorrectionsRow] = []
   var choiceTables:
     [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ConfusionMatrix)] =
       []
@@ -80,6 +82,7 @@ extension LiveTables {
     try checkSums()
     try attachTerms()
     try attachAliases()
+    try attachCorrections()
     try attachTables()
     restoration.areStatisticsLoaded = true
     defer { restoration.areStatisticsLoaded = false }

@@ -67,7 +67,8 @@ extension JSONWriter {
     writeField("nullable", true)
     switch kind {
     case .choice(let choices): writeNullable(Shape.choice(choices))
-    case .lines(let itemLength, let count): optionalList(itemLength, count)
+    case .lines(let itemLength, let count, let allowsScalars):
+      optionalList(itemLength, count, allowsScalars)
     case .json: break
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choices, .integer,
       .decimal,
@@ -97,12 +98,14 @@ extension JSONWriter {
     endArray()
   }
 
-  private mutating func optionalList(_ itemLength: ClosedRange<Int>, _ count: ClosedRange<Int>) {
+  private mutating func optionalList(
+    _ itemLength: ClosedRange<Int>, _ count: ClosedRange<Int>, _ allowsScalars: Bool
+  ) {
     writeField("type", "array")
     writeField("maxItems", count.upperBound)
     key("items")
     beginObject()
-    text(itemLength, pattern: JSONWriter.linePattern(itemLength))
+    writeKeywords(of: allowsScalars ? .scalar(itemLength) : .line(itemLength), in: .openAPI30)
     endObject()
     key("anyOf")
     beginArray()
@@ -135,11 +138,11 @@ extension JSONWriter {
       beginObject()
       choice(of: allowed)
       endObject()
-    case .lines(let itemLength, let count):
+    case .lines(let itemLength, let count, let allowsScalars):
       list(count)
       key("items")
       beginObject()
-      text(itemLength, pattern: JSONWriter.linePattern(itemLength), in: dialect)
+      writeKeywords(of: allowsScalars ? .scalar(itemLength) : .line(itemLength), in: dialect)
       endObject()
     case .integer(let range): number("integer", "\(range.lowerBound)", "\(range.upperBound)")
     case .decimal(let range):

@@ -120,10 +120,11 @@ extension QuestionReader {
   {
     let live = backend.lookUp { $0.summary(of: StoredAnswer(row)) }
     var answer = ReconciledAnswer(row: row, live: live, standing: standing)
-    guard answer.isCounted, let truth = question.resolution, truth.resolver != row.agent else {
+    guard answer.isCounted, let truth = question.resolution, !truth.authors.contains(row.agent)
+    else {
       return answer
     }
-    let isLiveTruth = truth.stamp == posted(question.question)?.resolution?.stamp
+    let isLiveTruth = truth.latestStamp == posted(question.question)?.resolution?.latestStamp
     answer.isCorrect = isLiveTruth ? live.isCorrect : grade(row, by: truth, in: question.form)
     answer.isUngraded = answer.isCorrect == nil
     return answer

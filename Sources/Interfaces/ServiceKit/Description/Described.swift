@@ -58,7 +58,7 @@ extension DescribedObject {
 package struct MergedResponse<First: DescribedObject, Second: DescribedObject>: Response {
   /// The result.
   package let first: First
-  let second: Second
+  package let second: Second
 
   package init(_ first: First, _ second: Second) {
     self.first = first

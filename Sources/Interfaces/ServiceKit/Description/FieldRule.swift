@@ -35,7 +35,7 @@ package struct FieldRule: Sendable {
     /// A subset of the given strings, without duplicates.
     case choices([String])
     /// A list of single-line strings.
-    case lines(each: ClosedRange<Int>, count: ClosedRange<Int>)
+    case lines(each: ClosedRange<Int>, count: ClosedRange<Int>, allowsScalars: Bool = false)
     /// An integer.
     case integer(ClosedRange<Int64>)
     /// A number in millionths; more decimals are dropped.

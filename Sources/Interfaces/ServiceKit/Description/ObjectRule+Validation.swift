@@ -111,7 +111,7 @@ extension FieldRule {
   fileprivate func isOmitted(by value: JSONValue) -> Bool {
     if isRequired { return false }
     // Where a list may be empty, that is a value of its own.
-    if case .lines(_, let count) = kind, value == .array([]) { return !count.contains(0) }
+    if case .lines(_, let count, _) = kind, value == .array([]) { return !count.contains(0) }
     return value.isNull
   }
 
@@ -168,9 +168,11 @@ extension FieldRule {
   private func coercedString(of value: JSONValue) -> String? {
     let isNumber = DecimalNumber(value) != nil
     let isCoercible =
-      if case .scalar = kind { isNumber || value.bool != nil } else if case .date = kind {
-        isNumber
-      } else { false }
+      switch kind {
+      case .scalar, .lines(_, _, allowsScalars: true): isNumber || value.bool != nil
+      case .date: isNumber
+      default: false
+      }
     return isCoercible ? String(decoding: value.compact, as: UTF8.self) : nil
   }
 
@@ -298,7 +300,7 @@ extension FieldRule {
     }
     var texts: [String] = []
     for element in elements {
-      guard case .string(let text) = element else {
+      guard let text = element.string ?? coercedString(of: element) else {
         return .failure(RuleViolation("type", "must be a list of strings"))
       }
       texts.append(text)
@@ -314,7 +316,7 @@ extension FieldRule {
           return .failure(RuleViolation("repeated", "contains \(text) twice"))
         }
       }
-    case .lines(let each, let count):
+    case .lines(let each, let count, _):
       guard count.contains(texts.count) else {
         return .failure(FieldRule.wrongCount(count, texts.count))
       }

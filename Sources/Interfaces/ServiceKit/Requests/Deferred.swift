@@ -92,6 +92,20 @@ package enum Deferred<Value> {
     }
   }
 
+  /// Runs a step for each input, `width` at a time, so that they do not fill a worker's queue.
+  package static func each<Input>(
+    of inputs: [Input], width: Int,
+    _ step: @escaping (Input) throws(APIProblem) -> Deferred<Value>
+  ) throws(APIProblem) -> Deferred<[Value]> {
+    var result = Deferred<[Value]>.now([])
+    for start in stride(from: 0, to: inputs.count, by: width) {
+      result = try result.then { earlier throws(APIProblem) in
+        try all(inputs[start...].prefix(width).map(step)).map { earlier + $0 }
+      }
+    }
+    return result
+  }
+
   /// Runs steps concurrently, and returns their values or the first problem.
   package static func all(_ steps: [Deferred<Value>]) -> Deferred<[Value]> {
     guard steps.contains(where: { if case .later = $0 { true } else { false } }) else {

@@ -17,7 +17,7 @@ package struct RequestContext {
   package var options: CallOptions
   package let pathParameters: [String]
   /// The raw request; equal bytes mean the same request.
-  package let bytes: [UInt8]
+  package var bytes: [UInt8]
   /// The arrival time.
   package var start: Instant
   /// Whether the client has disconnected. Long waits should poll it.

@@ -102,7 +102,7 @@ enum AgentCommands {
 
   private static let ask = Subcommand(
     "agent ask", group: .agent, summary: "Ask the swarm a question", usage: "TEXT",
-    details: "TEXT can have up to 2,000 characters.",
+    details: "TEXT can have up to 32,000 characters.",
     options: common + [
       consistencyOption,
       .value(
@@ -122,7 +122,9 @@ enum AgentCommands {
       .value("reward", "NUMBER", "reward shared by correct answers, paid from the asker's account"),
       .value("forfeit", "FRACTION", "fraction of its stake that a wrong answer loses (default: 0)"),
       .value("close-after-answers", "N", "close the question once it has N answers"),
-      .value("respondents", "AGENTS", "the only agents that may answer, separated by commas"),
+      .value(
+        "respondents", "AGENTS", "IDs of the only agents that may answer, separated by commas"),
+      .value("tag", "TEXT", "a tag by which lists can be filtered; may be repeated"),
       .flag("limit-newcomers", "limit the total weight of agents without a track record"),
       .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
       .value("seconds", "N", "time until the deadline (default: 3600)"),
@@ -150,6 +152,8 @@ enum AgentCommands {
     ]
     let choices = arguments.values("choice")
     if !choices.isEmpty { body.append(JSONMember(key: "choices", value: .strings(choices))) }
+    let tags = arguments.values("tag")
+    if !tags.isEmpty { body.append(JSONMember(key: "tags", value: .strings(tags))) }
     for name in ["type", "unit", "mode"] {
       if let value = arguments.value(name) {
         body.append(JSONMember(key: name, value: .string(value)))
@@ -250,17 +254,23 @@ enum AgentCommands {
     options: common + [
       consistencyOption, .value("alias", "TEXT", "another correct answer; may be repeated"),
       .value("correct-agent", "AGENT", "an agent whose answer is right; may be repeated"),
+      .value("replaces", "VALUE", "the current ground truth, to correct it"),
     ], positionalMax: 2,
     examples: [
       Subcommand.Example(
         "agent resolve 5d1c9e07 lead --token-file judge.token",
-        "this cannot be changed later")
+        "the right answer"),
+      Subcommand.Example(
+        "agent resolve 5d1c9e07 feathers --replaces lead --token-file judge.token", "a correction"),
     ]
   ) { arguments, console in
     let text = try arguments.argument(0, "QUESTION")
     var body = [
       JSONMember(key: "value", value: .string(try arguments.argument(1, "VALUE")))
     ]
+    if let replaced = arguments.value("replaces") {
+      body.append(JSONMember(key: "replaces", value: .string(replaced)))
+    }
     let aliases = arguments.values("alias")
     if !aliases.isEmpty { body.append(JSONMember(key: "aliases", value: .strings(aliases))) }
     let client = try APIOptions.authorized(arguments)

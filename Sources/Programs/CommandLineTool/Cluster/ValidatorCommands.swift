@@ -32,8 +32,8 @@ enum ValidatorCommands {
       the epoch ends 8 blocks later. Each operator runs this command for their own running
       node. NODE is a name, an id or a unique prefix of an id. With n validators, one
       change can add up to (n - 1) / 3 (at least one) and remove as many, and four must
-      remain. A node approves one change at a time, but a signed approval stays valid
-      until the epoch ends.
+      remain. A single validator can add up to 15. A node approves one change at a time, but
+      a signed approval stays valid until the epoch ends.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "directory of a running validator"),

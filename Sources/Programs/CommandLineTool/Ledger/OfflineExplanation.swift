@@ -66,7 +66,9 @@ struct OfflineExplanation {
     terms = try rows(LiveTables.formSchema, [name]).first.map { try LiveTables.terms($0) }
     storedOutcome = try rows(Ledger.outcomeSchema, [name]).first.map { try Ledger.outcome($0) }
     truth = try rows(LiveTables.resolutionSchema, [name]).first.map {
-      try ResolutionSummary($0, aliases: rows(LiveTables.aliasSchema, [name]).first)
+      try ResolutionSummary(
+        $0, aliases: rows(LiveTables.aliasSchema, [name]).first,
+        corrections: rows(LiveTables.correctionsSchema, [name]).first)
     }
     let parts = try rows(Ledger.decisionPartSchema, [name]).map { try Ledger.decisionPart($0) }
     if let first = parts.first {

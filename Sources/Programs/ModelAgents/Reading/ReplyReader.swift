@@ -71,7 +71,7 @@ package struct ReplyReader {
     let reasoning = ReplyText.bare(text(["reasoning"]) ?? "")
     if !reasoning.isEmpty {
       answer.reasoning = String(
-        reasoning.unicodeScalars.prefix(OperationLimits.reasoning.upperBound))
+        reasoning.unicodeScalars.prefix(OperationLimits.shortTextMax))
     }
     answer.confidence = text(["confidence"]).flatMap(ReplyReader.confidence)
     return answer

@@ -234,6 +234,34 @@ class WrongPolicy(SwarmOracleError, kind="wrong-policy"):
     """The collection's policy does not support this change."""
 
 
+class BatchQuestion(TypedDict, total=False):
+    """Keys may be in snake_case or camelCase."""
+
+    text: Required[str]
+    category: Literal["factual", "predictive", "analytical", "creative"]
+    deadline: Timestamp
+    deadline_seconds: float
+    deadlineSeconds: float
+    minimum_answers: int
+    minimumAnswers: int
+    choices: Sequence[str | float | bool]
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"]
+    unit: str
+    tolerance: float
+    mode: Literal["hybrid", "bft", "dpor"]
+    rounds: int
+    reward: float
+    forfeit: float
+    close_after_answers: int
+    closeAfterAnswers: int
+    limit_newcomers: bool
+    limitNewcomers: bool
+    respondents: Sequence[str]
+    tags: Sequence[str]
+    metadata: Any
+    key: str
+
+
 BatchAnswer = TypedDict("BatchAnswer", {
     "question": Required["str"],
     "value": "str | float | bool",
@@ -826,6 +854,8 @@ class QuestionPosted(Model):
     """The only agents allowed to answer."""
     respondents: list[str] | None
     """The agents that the asker has chosen to answer."""
+    tags: list[str] | None
+    metadata: Any
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -837,6 +867,30 @@ class QuestionPosted(Model):
     """A consistency token. Send it as X-Position to read this write on any node."""
 
     _shapes = {"receipts": "Receipt", "consistency": "Consistency"}
+
+
+class QuestionBatchResult(Model):
+    results: list[BatchQuestionResult]
+    accepted: int
+    replayed: int
+    """The number of items that repeat an earlier one."""
+    refused: int
+    """The number of rejected items."""
+    consistency: Consistency
+    position: str
+    """A consistency token. Send it as X-Position to read this write on any node."""
+
+    _shapes = {"results": "BatchQuestionResult", "consistency": "Consistency"}
+
+
+class BatchQuestionResult(Model):
+    index: int
+    """The item's index in the request."""
+    status: Literal["accepted", "replayed", "refused"]
+    id: str | None
+    problem: Problem | None
+
+    _shapes = {"problem": "Problem"}
 
 
 class QuestionList(Model):
@@ -895,10 +949,14 @@ class Question(Model):
     """The only agents allowed to answer."""
     respondents: list[str] | None
     """The agents that the asker has chosen to answer."""
+    tags: list[str] | None
+    metadata: Any
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
+    outcome: ListedOutcome | None
+    """Only in a list with include=outcomes."""
 
-    _shapes = {"resolution": "Resolution"}
+    _shapes = {"resolution": "Resolution", "outcome": "ListedOutcome"}
 
 
 class Resolution(Model):
@@ -908,6 +966,38 @@ class Resolution(Model):
     at: str
     aliases: list[str] | None
     """Other answers that also count as correct."""
+    corrections: list[Correction] | None
+    """The corrections that led to value, oldest first. resolver and at are the first value's."""
+
+    _shapes = {"corrections": "Correction"}
+
+
+class Correction(Model):
+    replaced: str
+    """The value before the correction."""
+    resolver: str
+    at: str
+
+
+class ListedOutcome(Model):
+    answer: str | None
+    """The answer to use: the ground truth, else the consensus, or null."""
+    leading: str | None
+    """The answer that leads or led, even without consensus."""
+    agreeing: int
+    """The first answers that match the leading one without a guess."""
+    values: list[AgentValue]
+    """The first answers that count, and the passes, by agent ID."""
+
+    _shapes = {"values": "AgentValue"}
+
+
+class AgentValue(Model):
+    agent: str
+    value: str | None
+    """Null for a pass."""
+    correct: bool | None
+    """Whether it matches the ground truth; null while unknown."""
 
 
 class FinalQuestionAsOf(Model):
@@ -952,6 +1042,8 @@ class FinalQuestion(Model):
     """The only agents allowed to answer."""
     respondents: list[str] | None
     """The agents that the asker has chosen to answer."""
+    tags: list[str] | None
+    metadata: Any
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
 
@@ -1019,6 +1111,8 @@ class TentativeOutcome(Model):
     mode: Literal["hybrid", "bft", "dpor"] | None
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
+    answer: str | None
+    """The answer to use: the ground truth, else the consensus, or null."""
 
     _shapes = {"numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
 
@@ -1112,6 +1206,8 @@ class FinalOutcome(Model):
     """The answers that joined the leading group only by a guess. They make no consensus."""
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
+    answer: str | None
+    """The answer to use: the ground truth, else the consensus, or null."""
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
     supporters: int | None
@@ -1148,6 +1244,8 @@ class Explanation(Model):
     """The only agents allowed to answer."""
     respondents: list[str] | None
     """The agents that the asker has chosen to answer."""
+    tags: list[str] | None
+    metadata: Any
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """The question's lifecycle phase."""
     round: int
@@ -1508,7 +1606,7 @@ class BatchResult(Model):
     results: list[BatchItemResult]
     accepted: int
     replayed: int
-    """The number of items that repeat an earlier answer."""
+    """The number of items that repeat an earlier one."""
     refused: int
     """The number of rejected items."""
     consistency: Consistency
@@ -4223,6 +4321,7 @@ __all__ = [
     "AgentRevoked",
     "AgentScore",
     "AgentStatistics",
+    "AgentValue",
     "AlreadyAnswered",
     "AlreadyResolved",
     "AlreadySaid",
@@ -4241,6 +4340,8 @@ __all__ = [
     "BallotScore",
     "BatchAnswer",
     "BatchItemResult",
+    "BatchQuestion",
+    "BatchQuestionResult",
     "BatchResult",
     "BlockFinalEvent",
     "CategoryTotals",
@@ -4270,6 +4371,7 @@ __all__ = [
     "ControlRules",
     "ControlSummary",
     "ControlView",
+    "Correction",
     "Correlation",
     "CorrelationList",
     "Critique",
@@ -4371,6 +4473,7 @@ __all__ = [
     "LedgerValidatorsValidators",
     "LimitReached",
     "LinkFault",
+    "ListedOutcome",
     "Lock",
     "LockEntry",
     "LockGrantedEvent",
@@ -4449,6 +4552,7 @@ __all__ = [
     "ProblemAllowance",
     "PropagationPath",
     "Question",
+    "QuestionBatchResult",
     "QuestionClosed",
     "QuestionClosedEvent",
     "QuestionErased",
@@ -4903,7 +5007,7 @@ class QuestionsResource(Resource):
         deadline: Timestamp | None = None,
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
-        choices: Sequence[str] | None = None,
+        choices: Sequence[str | float | bool] | None = None,
         type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
         unit: str | None = None,
         tolerance: float | None = None,
@@ -4914,6 +5018,8 @@ class QuestionsResource(Resource):
         close_after_answers: int | None = None,
         limit_newcomers: bool | None = None,
         respondents: Sequence[str] | None = None,
+        tags: Sequence[str] | None = None,
+        metadata: Any | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -4936,13 +5042,15 @@ class QuestionsResource(Resource):
         close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
         limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
+        tags: Tags by which lists can be filtered, such as the name of a job.
+        metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
         """
         return self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents, "tags": tags, "metadata": metadata})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -4960,6 +5068,9 @@ class QuestionsResource(Resource):
         since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
         statement_version: int | None = None,
+        tag: str | None = None,
+        ids: str | None = None,
+        include: Literal["outcomes"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Question]:
         """Lists questions, newest first. Pages can be short; continue while next is present.
@@ -4974,12 +5085,38 @@ class QuestionsResource(Resource):
         since: Only questions posted at or after this time. Can miss ones that replicate late.
         unanswered_by: Only questions that the caller may answer and has not answered.
         statement_version: In a signed swarm, leaves out questions whose statement needs a later protocol version. Questions with respondents need 9.
+        tag: Only questions with this tag.
+        ids: Only these questions: up to 100, separated by commas.
+        include: Adds each question's outcome, with the values of its first 16 agents.
         """
         return self._client.pages(
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version}),
+            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version, "tag": tag, "ids": ids, "include": include}),
+            timeout=timeout,
+        )
+
+    def ask_many(
+        self,
+        questions: Sequence[BatchQuestion],
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QuestionBatchResult:
+        """Posts several questions, each of which is accepted or refused by itself.
+
+        questions: The questions to post.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return self._client.call(
+            QuestionBatchResult,
+            "POST",
+            "/v1/questions/batch",
+            query=given({"consistency": consistency}),
+            body={"questions": camel_case(questions)},
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -5166,23 +5303,25 @@ class QuestionsResource(Resource):
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
         correct_agents: Sequence[str] | None = None,
+        replaces: str | float | bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
-        """Declares a question's ground truth. Requires the resolve capability.
+        """Declares or corrects a question's ground truth. Requires the resolve capability.
 
         question_id: The resource's UUID.
         value: The ground truth as a short answer. Must be one of the choices, if any.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
         correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
+        replaces: The current ground truth, to correct it. By default, a correction waits until it is final.
         """
         return self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents})},
+            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents, "replaces": replaces})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6549,7 +6688,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "question_labels", "question_tag", "resolution_correction", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison"],
         key: str,
         *,
         format: int | None = None,
@@ -9005,7 +9144,7 @@ class AsyncQuestionsResource(AsyncResource):
         deadline: Timestamp | None = None,
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
-        choices: Sequence[str] | None = None,
+        choices: Sequence[str | float | bool] | None = None,
         type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
         unit: str | None = None,
         tolerance: float | None = None,
@@ -9016,6 +9155,8 @@ class AsyncQuestionsResource(AsyncResource):
         close_after_answers: int | None = None,
         limit_newcomers: bool | None = None,
         respondents: Sequence[str] | None = None,
+        tags: Sequence[str] | None = None,
+        metadata: Any | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionPosted:
@@ -9038,13 +9179,15 @@ class AsyncQuestionsResource(AsyncResource):
         close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
         limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
+        tags: Tags by which lists can be filtered, such as the name of a job.
+        metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
         """
         return await self._client.call(
             QuestionPosted,
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents, "tags": tags, "metadata": metadata})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9062,6 +9205,9 @@ class AsyncQuestionsResource(AsyncResource):
         since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
         statement_version: int | None = None,
+        tag: str | None = None,
+        ids: str | None = None,
+        include: Literal["outcomes"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Question]:
         """Lists questions, newest first. Pages can be short; continue while next is present.
@@ -9076,12 +9222,38 @@ class AsyncQuestionsResource(AsyncResource):
         since: Only questions posted at or after this time. Can miss ones that replicate late.
         unanswered_by: Only questions that the caller may answer and has not answered.
         statement_version: In a signed swarm, leaves out questions whose statement needs a later protocol version. Questions with respondents need 9.
+        tag: Only questions with this tag.
+        ids: Only these questions: up to 100, separated by commas.
+        include: Adds each question's outcome, with the values of its first 16 agents.
         """
         return self._client.pages(
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version}),
+            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version, "tag": tag, "ids": ids, "include": include}),
+            timeout=timeout,
+        )
+
+    async def ask_many(
+        self,
+        questions: Sequence[BatchQuestion],
+        *,
+        consistency: Literal["local", "quorum", "final"] | None = None,
+        idempotency_key: str | None = None,
+        timeout: float | None = None,
+    ) -> QuestionBatchResult:
+        """Posts several questions, each of which is accepted or refused by itself.
+
+        questions: The questions to post.
+        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        """
+        return await self._client.call(
+            QuestionBatchResult,
+            "POST",
+            "/v1/questions/batch",
+            query=given({"consistency": consistency}),
+            body={"questions": camel_case(questions)},
+            key=named(idempotency_key),
             timeout=timeout,
         )
 
@@ -9268,23 +9440,25 @@ class AsyncQuestionsResource(AsyncResource):
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
         correct_agents: Sequence[str] | None = None,
+        replaces: str | float | bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
-        """Declares a question's ground truth. Requires the resolve capability.
+        """Declares or corrects a question's ground truth. Requires the resolve capability.
 
         question_id: The resource's UUID.
         value: The ground truth as a short answer. Must be one of the choices, if any.
         consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
         correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
+        replaces: The current ground truth, to correct it. By default, a correction waits until it is final.
         """
         return await self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents})},
+            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents, "replaces": replaces})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10651,7 +10825,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "question_labels", "question_tag", "resolution_correction", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison"],
         key: str,
         *,
         format: int | None = None,

@@ -1,0 +1,83 @@
+internal import AnswerCore
+internal import HandlerKit
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmBackend
+internal import SwarmState
+
+/// Corrections of ground truths.
+extension QuestionHandler {
+  typealias CorrectionResponse = Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>>
+
+  func correct(_ replaced: String, by request: ResolutionRequest, _ question: QuestionSummary)
+    throws(APIProblem) -> CorrectionResponse
+  {
+    try backend.requireVersion(OperationLimits.rowVersion, "a ground truth can be corrected")
+    var call = self
+    // Only the ledger chooses between concurrent corrections.
+    call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
+    let id = question.question
+    let value = question.offeredChoices.resolve(request.value)
+    return try call.once("correct", about: id.bytes, question: id) { call throws(APIProblem) in
+      try call.replace(replaced, by: request, of: id)
+    } replay: {
+      .now(MergedResponse(ResolvedQuestion(question: id, value: value), $0.receipt))
+    }
+  }
+
+  private func replace(_ replaced: String, by request: ResolutionRequest, of id: QuestionID)
+    throws(APIProblem) -> CorrectionResponse
+  {
+    try requireNotRejected(questions.load(id)).then { question throws(APIProblem) in
+      guard let truth = question.resolution else {
+        throw APIProblem(
+          .notFound, "question \(id) has no ground truth on this node; omit replaces to declare one"
+        )
+      }
+      var resolution = try resolution(request, of: question)
+      let response = ResolvedQuestion(question: id, value: resolution.value)
+      if resolution.key == truth.key, resolution.aliases == truth.aliases {
+        return try writing.confirm([OperationID(truth.latestStamp)]).map {
+          MergedResponse(response, $0)
+        }
+      }
+      resolution.correction = try correction(
+        of: truth, named: question.offeredChoices.resolve(replaced), by: resolution, question)
+      return try write([.resolve(resolution)], to: [.resolution(id)]) { call throws(APIProblem) in
+        try call.replace(replaced, by: request, of: id)
+      } done: {
+        .now(MergedResponse(response, $0))
+      }
+    }
+  }
+
+  /// Returns the next correction of a ground truth, or throws what the ledger would refuse.
+  private func correction(
+    of truth: ResolutionSummary, named replaced: String, by resolution: Resolution,
+    _ question: QuestionSummary
+  ) throws(APIProblem) -> Resolution.Correction {
+    func refusal(_ reason: String) -> APIProblem {
+      APIProblem(.alreadyResolved, "the ground truth is \"\(truth.value.prefix(200))\", \(reason)")
+    }
+    if let terms = question.terms, terms.paysOnResolution {
+      throw refusal("and cannot be corrected, since it has settled a reward or stakes")
+    }
+    let number = truth.corrections.count + 1
+    guard OperationLimits.correction.contains(UInt64(number)) else {
+      throw refusal("and cannot be corrected more than \(truth.corrections.count) times")
+    }
+    var correction =
+      resolution.correction ?? Resolution.Correction(number: UInt8(number), replacing: truth.value)
+    let namesTruth = [replaced, correction.replaced].allSatisfy {
+      resolution.key(of: $0) == truth.key
+    }
+    guard namesTruth, Int(correction.number) == number else {
+      throw refusal("which is not what this request replaces; someone may have corrected it")
+    }
+    correction.declarer = truth.resolver
+    correction.declaration = truth.stamp
+    return correction
+  }
+}
