@@ -27,13 +27,16 @@ package struct TableReader: Sendable {
   /// The maximum number of lines searched for the header.
   private static let titleLinesMax = 100
   /// The maximum size of a quoted field; a longer one is reported as an unterminated quote.
-  private static let fieldBytesMax = 1 << 16
+  private static let fieldBytesMax = 1 << 20
 
   private let source: String
   private let bytes: [UInt8]
-  private var separator = separators[0]
+  /// Whether fields keep their surrounding and non-breaking spaces, to be written back.
+  package var isVerbatim = false
+  package private(set) var separator = separators[0]
   private var offset = 0
-  private var line = 1
+  /// The line on which reading continues.
+  package private(set) var line = 1
   /// The remaining rows of a JSON table, header first.
   private var objects: ArraySlice<Row>?
 
@@ -53,10 +56,13 @@ package struct TableReader: Sendable {
       throw ConfigurationError(
         source: source, reason: "not a text file; export a spreadsheet as CSV")
     }
+    if TableReader.isJSON(text) { objects = try rows(of: try jsonObjects(), keepsWhole)[...] }
+  }
+
+  /// Whether a text starts like JSON Lines or a JSON array of objects.
+  package static func isJSON(_ text: [UInt8]) -> Bool {
     let start = text.lazy.filter { $0 > 0x20 }.prefix(3)
-    if start.starts(with: "{\"".utf8) || start.starts(with: "[{\"".utf8) {
-      objects = try rows(of: try jsonObjects(), keepsWhole)[...]
-    }
+    return start.starts(with: "{\"".utf8) || start.starts(with: "[{\"".utf8)
   }
 
   /// Returns the first row that `isHeader` accepts; `next` returns the rows after it.
@@ -73,18 +79,26 @@ package struct TableReader: Sendable {
           if isHeader(row) { return row }
         }
       }
-      offset = (bytes[start.0...].firstIndex(of: TableReader.lineFeed) ?? bytes.count - 1) + 1
-      line = start.1 + 1
+      skipLine(at: start)
     }
     return nil
   }
 
-  /// Returns the next non-empty row.
+  /// Makes each line one field, as in a table of one column, where a writer may quote no comma.
+  package mutating func ignoreSeparators() { separator = TableReader.lineFeed }
+
+  /// Returns the next non-empty row. After an error it continues with the row's second line.
   package mutating func next() throws(ConfigurationError) -> Row? {
     if objects != nil { return objects?.popFirst() }
     while offset < bytes.count {
-      let row = Row(line: line, fields: try fields())
-      if row.fields.contains(where: { !$0.isEmpty }) { return row }
+      let start = (offset: offset, line: line)
+      do {
+        let row = Row(line: line, fields: try fields())
+        if row.fields.contains(where: { !$0.allSatisfy(\.isWhitespace) }) { return row }
+      } catch {
+        skipLine(at: start)
+        throw error
+      }
     }
     return nil
   }
@@ -94,11 +108,18 @@ package struct TableReader: Sendable {
     ConfigurationError(source: source, key: "line \(line)", reason: reason)
   }
 
+  private mutating func skipLine(at start: (offset: Int, line: Int)) {
+    offset = (bytes[start.offset...].firstIndex(of: TableReader.lineFeed) ?? bytes.count - 1) + 1
+    line = start.line + 1
+  }
+
   private mutating func fields() throws(ConfigurationError) -> [String] {
     var fields: [String] = []
     while true {
+      let start = offset
       skipSpaces()
       let isQuoted = offset < bytes.count && bytes[offset] == TableReader.quote
+      if !isQuoted { offset = start }
       fields.append(isQuoted ? try quotedField() : plainField())
       guard offset < bytes.count else { return fields }
       offset += 1
@@ -120,7 +141,7 @@ package struct TableReader: Sendable {
   private mutating func plainField() -> String {
     let start = offset
     while !isAtEndOfField { offset += 1 }
-    return TableReader.text(bytes[start..<offset])
+    return text(bytes[start..<offset])
   }
 
   private mutating func quotedField() throws(ConfigurationError) -> String {
@@ -137,7 +158,7 @@ package struct TableReader: Sendable {
           guard isAtEndOfField else {
             throw refusal(line: line, "unexpected text after a closing quote")
           }
-          return TableReader.text(content[...])
+          return text(content[...])
         }
         offset += 1
       }
@@ -147,10 +168,11 @@ package struct TableReader: Sendable {
     throw refusal(line: startLine, "unterminated quote")
   }
 
-  private static func text(_ bytes: ArraySlice<UInt8>) -> String {
+  private func text(_ bytes: ArraySlice<UInt8>) -> String {
     let text =
       String(validating: bytes, as: UTF8.self)
-      ?? String(String.UnicodeScalarView(bytes.map(windowsCharacter)))
+      ?? String(String.UnicodeScalarView(bytes.map(TableReader.windowsCharacter)))
+    if isVerbatim { return text }
     // Web pages and spreadsheets put non-breaking spaces into names.
     return String(text.replacing("\u{A0}", with: " ").trimmed)
   }

@@ -29,7 +29,7 @@ extension Tool {
       [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster,
       SwarmCommands.all, SigningKeyCommands.all,
       AgentCommands.all,
-      [ExplainCommand.command, MCPCommand.command],
+      [LabelCommand.command, ExplainCommand.command, MCPCommand.command],
       MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], ContextCommands.all,
       MemberCommands.all, OperatorCommands.all,
       NodeCommands.all(runNode),

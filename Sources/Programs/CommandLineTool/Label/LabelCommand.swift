@@ -1,0 +1,154 @@
+internal import Configuration
+internal import JSONText
+internal import Operations
+internal import Platform
+internal import ProgramKit
+
+/// `label`: asks agents about each row of a table, and writes the rows back with their answers.
+enum LabelCommand {
+  static let command = Subcommand(
+    "label", group: .agent, summary: "Have agents label the rows of a table", usage: "FILE",
+    details: """
+      FILE is CSV or JSON Lines. Each row becomes a question with the tag, and is written to a
+      new file with the answer, the leading answer, the agreement and each agent's value.
+      A row is disputed unless all agents agree. Review those in the web UI.
+
+      Run it again to resume, or to fetch the reviewed answers; no row is asked twice. A row
+      whose deadline passes without all answers is asked again. A bad row is named and
+      skipped. Exits 1 if a row still lacks an answer.
+      """,
+    options: AgentCommands.common + [
+      .value("question", "TEMPLATE", "the question, with {column} for a cell of the row"),
+      .value("respondents", "AGENTS", "the names or IDs of the agents, separated by commas"),
+      .value("choice", "TEXT", "an allowed answer; may be repeated"),
+      .value("choices", "FILE", "the allowed answers, one per line"),
+      .value(
+        "type", "WORD", choices: ["boolean", "integer", "decimal", "date", "short", "exact"],
+        "without choices: boolean, integer, decimal, date, short (default) or exact"),
+      .value("out", "FILE", "the file to write (default: NAME.labelled.csv or .jsonl)"),
+      .value("tag", "TEXT", "the name of the job (default: the name of FILE)"),
+      .value("concurrency", "N", "open questions at most (default: 100)"),
+      .value("seconds", "N", "time until each question's deadline (default: 600)"),
+    ], positionalMax: 1,
+    examples: [
+      Subcommand.Example(
+        "label tickets.csv --question 'Which team handles this? {text}' --choices teams.txt"
+          + " --respondents ada,bob,cy --token-file asker.token", "three agents")
+    ]
+  ) { try run($0, $1) }
+
+  /// The agents whose values a list of questions shows.
+  private static let agentsMax = 16
+
+  private static func run(_ arguments: ArgumentList, _ console: Console) throws -> Int32 {
+    let path = try arguments.argument(0, "FILE")
+    let template = try RowTemplate(arguments.required("question"))
+    let choices = try choices(arguments)
+    let openMax = try arguments.integer("concurrency", in: 1...10_000, default: 100)
+    let seconds = try arguments.integer("seconds", in: 1...31_622_400, default: 600)
+    let client = try APIOptions.authorized(arguments)
+    let agents = try agents(arguments, client)
+    let titles = LabelRun.leadingTitles + agents.map(\.name) + LabelRun.trailingTitles
+    let table = try LabelTable(path, columns: template.columns, adding: titles)
+    let stem = String(Files.name(of: path).split(separator: ".").first ?? "rows")
+    let target = try target(arguments, of: path, isJSON: table.isJSON)
+    let terms = JSONValue.present([
+      "choices": choices.isEmpty ? nil : .strings(choices), "type": .text(arguments.value("type")),
+      "respondents": .strings(agents.map(\.id).sorted()),
+      // One pass must not leave the others without a leading answer.
+      "minimumAnswers": .number(agents.count / 2 + 1),
+    ])
+    let tag =
+      arguments.value("tag") ?? String(stem.unicodeScalars.prefix(OperationLimits.tag.upperBound))
+    let questions = try LabelQuestions(tag: String(tag[...].trimmed), terms: terms, seconds: seconds, client)
+    var run = LabelRun(table, template, questions, agents: agents, openMax: openMax, console)
+    try run.run()
+    try Files.save(target, run.table.output)
+    let page = APIClient.page(at: try APIOptions.endpoints(arguments)[0])
+    let review = page + "#review/" + APIClient.escaped(questions.tag)
+    report(run.counts, target, review, arguments, console)
+    if run.counts.incomplete > 0 {
+      throw WorkFailure("\(run.counts.incomplete) rows lack an answer; run it again to ask them")
+    }
+    guard run.counts.rows > 0 else { throw WorkFailure("\(path) has no row to label") }
+    return ExitStatus.success
+  }
+
+  private static func report(
+    _ counts: LabelRun.Counts, _ target: String, _ review: String, _ arguments: ArgumentList,
+    _ console: Console
+  ) {
+    let fields: JSONValue = [
+      "rows": .number(counts.rows), "asked": .number(counts.asked),
+      "disputed": .number(counts.disputed), "reviewed": .number(counts.reviewed),
+      "skipped": .number(counts.skipped), "incomplete": .number(counts.incomplete),
+      "file": .string(target), "review": .string(review),
+    ]
+    _ = AgentCommands.print(fields, (fields.object ?? []).map(\.key), arguments, console)
+  }
+
+  private static func choices(_ arguments: ArgumentList) throws -> [String] {
+    let lines = try arguments.value("choices").map { path in
+      let lines = String(decoding: try Files.readText(path), as: UTF8.self)
+        .split(whereSeparator: \.isNewline).map { String($0.trimmed) }.filter { !$0.isEmpty }
+      guard !lines.isEmpty else { throw ConfigurationError(source: path, reason: "it is empty") }
+      return lines
+    }
+    return arguments.values("choice") + (lines ?? [])
+  }
+
+  /// Returns the file to write, and checks before any agent is paid that it can be written.
+  private static func target(_ arguments: ArgumentList, of path: String, isJSON: Bool) throws
+    -> String
+  {
+    let stem = path.replacing(/\.[^.\/]*$/, with: "")
+    let target = arguments.value("out") ?? stem + (isJSON ? ".labelled.jsonl" : ".labelled.csv")
+    let inputs = [path] + arguments.values("choices") + arguments.values("token-file")
+    guard !inputs.contains(where: { Files.areSame($0, target) }) else {
+      throw UsageError("--out is an input file, which is never overwritten; name another")
+    }
+    let directory = Files.parent(of: try Files.absolute(target))
+    guard Files.isDirectory(directory), !Files.isDirectory(target) else {
+      throw UsageError("--out is '\(target)': expected a file in a directory that exists")
+    }
+    try Files.checkWritable(directory)
+    return target
+  }
+
+  private static func agents(_ arguments: ArgumentList, _ client: APIClient) throws
+    -> [LabelRun.Agent]
+  {
+    _ = try arguments.required("respondents")
+    let names = arguments.values("respondents").flatMap { $0.split(separator: ",") }
+      .map { String($0.trimmed) }
+    guard (1...agentsMax).contains(names.count) else {
+      throw UsageError("--respondents has \(names.count) agents: expected 1 to \(agentsMax)")
+    }
+    var candidates: [[LabelRun.Agent]] = names.map { _ in [] }
+    try client.forEachPage(of: "agents", at: "/v1/agents") { page in
+      for json in page {
+        let agent = LabelRun.Agent(
+          id: try json.id(of: "an agent"), name: json["name"]?.string ?? "")
+        for (index, name) in names.enumerated() {
+          let isID = name.count >= 8 && agent.id.hasPrefix(name.lowercased())
+          if isID || agent.name == name { candidates[index].append(agent) }
+        }
+      }
+      return true
+    }
+    let agents = try zip(names, candidates).map { name, found in
+      guard found.count < 2 else {
+        let ids = found.prefix(5).map(\.id).joined(separator: ", ")
+        throw WorkFailure("\(found.count) agents are named \(name); give one of their IDs: \(ids)")
+      }
+      guard let agent = found.first else {
+        throw WorkFailure("no agent is named \(name); start it first, or see 'agent list agents'")
+      }
+      return agent
+    }
+    guard Set(agents.map(\.id)).count == agents.count else {
+      throw UsageError("--respondents names an agent twice")
+    }
+    return agents
+  }
+}

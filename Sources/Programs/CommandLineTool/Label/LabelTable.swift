@@ -1,0 +1,169 @@
+internal import Configuration
+internal import JSONText
+internal import Platform
+internal import ProgramKit
+
+/// The rows of a CSV or JSON Lines file, and their copy with more columns in the same format.
+struct LabelTable {
+  struct Row {
+    let line: Int
+    let titles: [String]
+    let cells: [JSONValue]
+
+    func text(at index: Int) -> String { LabelTable.text(of: cells[index]) }
+  }
+
+  struct RowFault: Error {
+    let line: Int
+    let reason: String
+  }
+
+  private enum Source {
+    case separated(TableReader, titles: [String])
+    case lines(rest: ArraySlice<UInt8>, line: Int)
+    case list(rest: ArraySlice<JSONValue>)
+  }
+
+  private static let bytesMax = 1 << 30
+  private static let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
+
+  private var source: Source
+  private var separator = ","
+  /// The titles of the added columns, made distinct from those of a CSV file.
+  private var addedTitles: [String]
+  private(set) var output: [UInt8] = []
+
+  var isJSON: Bool { if case .separated = source { false } else { true } }
+
+  /// Opens a file that has the `columns`.
+  init(_ path: String, columns: [String], adding titles: [String]) throws {
+    let raw = try Files.read(path, limit: Self.bytesMax)
+    let text = TextDecoder.text(raw)
+    addedTitles = titles
+    guard !TableReader.isJSON(text) else {
+      let isList = text.first { $0 > 0x20 } == UInt8(ascii: "[")
+      source =
+        isList ? .list(rest: try Self.list(text, path)[...]) : .lines(rest: text[...], line: 0)
+      return
+    }
+    var reader = try TableReader(source: path, text: text)
+    let header = try Self.header(of: &reader, with: columns, path)
+    separator = String(UnicodeScalar(reader.separator))
+    if header.count == 1 { reader.ignoreSeparators() }
+    reader.isVerbatim = true
+    source = .separated(reader, titles: header)
+    addedTitles = Self.distinct(titles, from: header)
+    // A file in any other encoding came from a spreadsheet, which needs the mark to read UTF-8.
+    let isPlainUTF8 =
+      !raw.starts(with: Self.byteOrderMark) && String(validating: raw, as: UTF8.self) != nil
+    if !isPlainUTF8 { output = Self.byteOrderMark }
+    writeLine(header + addedTitles)
+  }
+
+  /// Returns the next row. After a fault it continues with the row that follows.
+  mutating func next() throws(RowFault) -> Row? {
+    switch source {
+    case .separated(var reader, let titles):
+      defer { source = .separated(reader, titles: titles) }
+      return try Self.next(in: &reader, titles: titles)
+    case .lines(var rest, var line):
+      defer { source = .lines(rest: rest, line: line) }
+      while !rest.isEmpty {
+        let bytes = rest.prefix { $0 != 0x0a }
+        rest = rest.dropFirst(bytes.count + 1)
+        line += 1
+        guard bytes.contains(where: { $0 > 0x20 }) else { continue }
+        let value: JSONValue
+        do { value = try JSONValue.parse(Array(bytes), limits: .document) } catch {
+          throw RowFault(line: line, reason: "it is not valid JSON: \(error)")
+        }
+        return try Self.row(value, line: line)
+      }
+      return nil
+    case .list(var rest):
+      guard let value = rest.popFirst() else { return nil }
+      source = .list(rest: rest)
+      return try Self.row(value, line: rest.startIndex)
+    }
+  }
+
+  /// Appends a row to `output`. `added` has a value for each added column, or is empty.
+  mutating func write(_ row: Row, adding added: [JSONValue]) {
+    let cells = row.cells + (added.isEmpty ? addedTitles.map { _ in .null } : added)
+    guard isJSON else { return writeLine(cells.map(Self.text)) }
+    let titles = row.titles + Self.distinct(addedTitles, from: row.titles)
+    output += JSONValue.object(zip(titles, cells).map(JSONMember.init)).compact + [0x0a]
+  }
+
+  private static func text(of cell: JSONValue) -> String {
+    cell.isNull ? "" : cell.string ?? cell.compactText
+  }
+
+  private mutating func writeLine(_ cells: [String]) {
+    output += cells.map(Self.escaped).joined(separator: separator).utf8
+    output += "\r\n".utf8
+  }
+
+  /// Quotes a cell, and keeps a spreadsheet from running it as a formula.
+  private static func escaped(_ cell: String) -> String {
+    let first = cell.utf8.first { $0 > 0x20 } ?? 0
+    let isFormula =
+      "=+-@".utf8.contains(first) && cell.wholeMatch(of: /\s*[-+]?[\d.,]+([eE][-+]?\d+)?%?/) == nil
+    let text = isFormula ? "'" + cell : cell
+    guard text.utf8.contains(where: "\",;\t\r\n".utf8.contains) else { return text }
+    let doubled = text.utf8.flatMap { $0 == UInt8(ascii: "\"") ? [$0, $0] : [$0] }
+    return "\"" + String(decoding: doubled, as: UTF8.self) + "\""
+  }
+
+  private static func distinct(_ titles: [String], from existing: [String]) -> [String] {
+    var taken = Set(existing.map { $0.lowercased() })
+    return titles.map { title in
+      var name = title
+      while !taken.insert(name.lowercased()).inserted { name = "swarm_" + name }
+      return name
+    }
+  }
+
+  private static func header(of reader: inout TableReader, with columns: [String], _ path: String)
+    throws -> [String]
+  {
+    var first: TableReader.Row?
+    let header = reader.header { row in
+      if row.line == 1, row.fields.count > first?.fields.count ?? 0 { first = row }
+      return columns.allSatisfy { RowTemplate.index(of: $0, among: row.fields) != nil }
+    }
+    if let header { return header.fields }
+    let found = (first?.fields ?? []).prefix(20).map { $0.prefix(30) }.joined(separator: ", ")
+    throw ConfigurationError(
+      source: path,
+      reason: "--question needs the columns \(columns.joined(separator: ", ")), and the first line"
+        + " has: \(ScreenText.sanitized(found))")
+  }
+
+  private static func next(in reader: inout TableReader, titles: [String]) throws(RowFault) -> Row?
+  {
+    let row: TableReader.Row?
+    let line = reader.line
+    do { row = try reader.next() } catch { throw RowFault(line: line, reason: error.reason) }
+    guard let row else { return nil }
+    guard row.fields.dropFirst(titles.count).allSatisfy(\.isEmpty) else {
+      throw RowFault(line: row.line, reason: "it has more fields than the header")
+    }
+    let fields = row.fields + Array(repeating: "", count: max(0, titles.count - row.fields.count))
+    return Row(
+      line: row.line, titles: titles, cells: fields.prefix(titles.count).map { .string($0) })
+  }
+
+  private static func list(_ text: [UInt8], _ path: String) throws -> [JSONValue] {
+    do { return try JSONValue.parse(text, limits: .document).array ?? [] } catch {
+      throw ConfigurationError(source: path, reason: "not valid JSON: \(error); use JSON Lines")
+    }
+  }
+
+  private static func row(_ value: JSONValue, line: Int) throws(RowFault) -> Row {
+    guard let members = value.object else {
+      throw RowFault(line: line, reason: "it is not a JSON object")
+    }
+    return Row(line: line, titles: members.map(\.key), cells: members.map(\.value))
+  }
+}
