@@ -91,7 +91,7 @@ async function checkVectors(file) {
     if ([35, 37].includes(fields.tag)) continue;
     assert.equal(await envelope(fields, context, chain, await signerOf(keys[signer].seed)), expected, name);
     if (task) assert.equal(await taskContext(task), context, name);
-    if ([32, 39, 47].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
+    if ([32, 39, 47, 97, 98].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
   }
 }
 

@@ -6,7 +6,7 @@ import { blake, bytesOf, hex, sha, utf8 } from "./crypto.js";
 /** @typedef {Record<string, any>} Fields */
 
 export const zeroId = "00".repeat(16);
-export const questionTags = [32, 46, 47];
+export const questionTags = [32, 46, 47, 97, 98];
 
 const form = "type:u8 unit:text tolerance:var";
 const answer = `id:16 agent:16 ${form} value:text content:text reasoning:text confidence:var stake:var`;
@@ -47,6 +47,9 @@ const layouts = {
   93: "panel:text agent:16",
   94: `${panel} ${policy} derive:u8 compare:text calibration:var`,
   95: `${truth} aliases:bytes`,
+  97: `${terms} forfeit:var limitNewcomers:u8 tags:text metadata:text ${question}`,
+  98: `${terms} forfeit:var limitNewcomers:u8 respondents:*16 tags:text metadata:text ${question}`,
+  99: `id:16 agent:16 ${form} value:text aliases:?*text number:u8 replaced:text declaration:51`,
 };
 
 /** Encodes one field, or throws.
@@ -125,6 +128,10 @@ export class Reader {
 
 /** @param {Fields} fields */
 export function encode(fields) {
+  if (fields.tag === 99) {
+    // The node fills in who declared the first ground truth, and when.
+    fields = { ...fields, aliases: fields.aliases?.length > 0 ? fields.aliases : null, declaration: "00".repeat(51) };
+  }
   /** Only a draft has a value, and only a ballot has scores.
    * @type {Fields} */
   const absent = [40, 44].includes(fields.tag) ? { value: fields.kind > 3, scores: fields.kind !== 4 } : {};

@@ -49,8 +49,11 @@ LAYOUTS = {
     93: "panel:text agent:16",
     94: f"{_PANEL} {_POLICY} derive:u8 compare:text calibration:var",
     95: f"{_TRUTH} aliases:bytes",
+    97: f"{_TERMS} forfeit:var limitNewcomers:u8 tags:text metadata:text {_QUESTION}",
+    98: f"{_TERMS} forfeit:var limitNewcomers:u8 respondents:*16 tags:text metadata:text {_QUESTION}",
+    99: f"id:16 agent:16 {_FORM} value:text aliases:?*text number:u8 replaced:text declaration:51",
 }
-QUESTION_TAGS = 32, 46, 47
+QUESTION_TAGS = 32, 46, 47, 97, 98
 
 
 def blake(tag: str, *parts: bytes) -> bytes:
@@ -92,6 +95,9 @@ def read(kind: str, stream: io.BytesIO) -> Any:
 
 def encode(fields: Mapping[str, Any]) -> bytes:
     layout = dict(entry.split(":") for entry in LAYOUTS[fields["tag"]].split())
+    if "declaration" in layout:
+        # The node fills in who declared the first ground truth, and when.
+        fields = {**fields, "aliases": fields.get("aliases") or None, "declaration": "00" * 51}
     if "scores" in layout:
         # Only a draft has a value, and only a ballot has scores.
         absent = {"value": fields["kind"] > 3, "scores": fields["kind"] != 4}
