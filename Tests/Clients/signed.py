@@ -229,7 +229,61 @@ class Questions(Case):
         )
 
 
+class Rows(Case):
+    def test_a_question_has_room_for_a_row(self):
+        text, metadata = "😀" * 32_000, {"row": 7, "note": "é\x85", "none": None}
+        respondents = [self.agents[0].agents.me().id]
+        for options in {}, {"respondents": respondents, "mode": "bft"}:
+            asked = self.asker.questions.ask(
+                text, choices=range(256), tags=["job", "b", "job"], metadata=metadata, **options
+            )
+            view = self.agents[0].questions.get(asked.id)
+            self.assertEqual((view.text, view.tags, view.metadata), (text, ["job", "b"], metadata))
+            self.assertEqual(view.choices, [str(number) for number in range(256)])
+            self.agents[0].answers.submit(asked.id, value=255, reasoning=text)
+        self.assertEqual(self.asker.outcome(asked.id).answer, "255")
+        self.assertIn("32000", str(self.refused("invalid", self.asker.questions.ask, text + "?")))
+
+    def test_each_question_of_a_batch_is_asked_once_or_refused(self):
+        items = [{"text": QUESTION, "choices": [1, 2]}, {"text": "?" * 32_001}, {"text": QUESTION, "rounds": 99}]
+        items.append({"text": QUESTION, "key": "own", "tags": ["job"]})
+        first = self.asker.questions.ask_many(items, idempotency_key="batch")
+        self.assertEqual([one.status for one in first.results], ["accepted", "refused", "refused", "accepted"])
+        self.assertEqual([one.problem.status for one in first.results[1:3]], [422, 422])
+        again = self.asker.questions.ask_many(items, idempotency_key="batch")
+        self.assertEqual((again.accepted, again.replayed, again.refused), (0, 2, 2))
+        self.assertEqual([one.id for one in again.results], [one.id for one in first.results])
+        self.assertEqual(self.asker.questions.ask_many(items[3:]).results[0].id, first.results[3].id)
+
+    def test_the_answer_follows_the_corrections_of_any_resolver(self):
+        question, unanswered = self.settle(tags=["job"]), self.asker.questions.ask(QUESTION, tags=["job"]).id
+        outcome = self.asker.outcome(question)
+        self.assertEqual((outcome.answer, self.verifiers(outcome.verdict)), ("Canberra", [0, 0]))
+        judge = self.agent("judge", capabilities=["resolve"])
+        self.asker.questions.resolve(question, "Sydney")
+        for _ in range(2):
+            judge.questions.resolve(question, "Perth", replaces="Sydney", idempotency_key="once")
+        self.refused("already-resolved", judge.questions.resolve, question, "Hobart", replaces="Sydney")
+        self.asker.questions.resolve(question, "Darwin", aliases=["Palmerston"], replaces="Perth")
+        listed = {one.id: one for one in self.asker.questions.list(tag="job", include="outcomes")}
+        self.assertEqual((listed[question].outcome.answer, listed[question].outcome.leading), ("Darwin", "Canberra"))
+        self.assertEqual([one.replaced for one in listed[question].resolution.corrections], ["Sydney", "Perth"])
+        self.assertIsNone(listed[unanswered].outcome.answer)
+
+        self.asker.questions.resolve(unanswered, "Canberra")
+        outcome = self.asker.outcome(unanswered)
+        self.assertEqual((outcome.answer, outcome.winner, outcome.conclusive), ("Canberra", None, False))
+
+
 class Panels(Case):
+    def test_a_chat_prompt_says_whether_its_panel_derives_values(self):
+        members = [agent.agents.me().id for agent in self.agents]
+        for derive, options, rules in ("on", {}, {"derive": True}), ("on", {"type": "short"}, {}), ("off", {}, {}):
+            self.asker.panels.put("swarm", members=members, derive=derive)
+            consultation = self.asker.consultations.create(text=QUESTION, **options).id
+            prompt = self.task(self.agents[0], consultation, 0).raw["texts"][0]
+            self.assertEqual(json.loads(prompt["text"])["swarm"], rules, (derive, options))
+
     def test_a_complete_synthesis_is_conclusive(self):
         consultation = self.consult("Canberra", "Sydney", "Perth", decide="synthesize")
         for agent in self.agents:
@@ -347,6 +401,20 @@ class LyingNode(Case):
         self.assertNotRegex(
             self.command("asker", "agent", "show", question, api=[liar, *self.cluster.urls]), "Adelaide|Argentina"
         )
+
+    def test_changed_labels_and_answers_are_never_returned(self):
+        question = self.settle(tags=["job"], metadata={"row": "first"})
+        self.asker.outcome(question)
+        changes = {"tags": ["other"], "metadata": {"row": "second"}, "answer": "Perth", "leading": "Perth"}
+
+        def change(status, text):
+            reply = json.loads(text, object_hook=lambda one: {name: changes.get(name, one[name]) for name in one})
+            return status, json.dumps(reply)
+
+        client = self.client("asker", self.proxy(change=change))
+        (listed,) = client.questions.list(include="outcomes")
+        self.assertEqual((listed.tags, listed.metadata), (["job"], {"row": "first"}))
+        self.assertEqual({listed.outcome.answer, listed.outcome.leading, client.outcome(question).answer}, {"Canberra"})
 
     def test_a_swallowed_write_is_repeated_elsewhere(self):
         question, liar = self.asker.questions.ask(QUESTION).id, self.proxy(swallows=True)

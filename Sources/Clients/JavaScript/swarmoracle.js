@@ -413,7 +413,8 @@ export class SwarmOracle {
       signal,
     };
     const result = await new SignedCall(key, nodes, request, registeredKeys, this.#journal).run();
-    const isDoubtful = result?.conclusive === false && (result.winner || result.answer);
+    // A consultation's answer is its winning draft. A question's is a text, which may be its ground truth.
+    const isDoubtful = result?.conclusive === false && (result.winner || result.answer instanceof Object);
     if (!isDoubtful || method === "PUT" || this.allowInconclusive) return result;
     const { supporters, electorate } = result;
     const needed = Math.floor(electorate / 2) + 1;

@@ -104,6 +104,7 @@ describe("a signed swarm", () => {
   describe("keys", keyTests);
   describe("differences between hosts", hostTests);
   describe("questions", questionTests);
+  describe("questions for rows", rowTests);
   describe("questions behind a faulty node", faultTests);
   describe("panels", panelTests);
   describe("workers", workerTests);
@@ -200,6 +201,56 @@ function questionTests() {
     const stream = connect(asker, url).events("questions", { after: "0" });
     await assert.rejects(stream.next(), unverifiable);
     assert.equal(stream.cursor, "0");
+  });
+}
+
+function rowTests() {
+  test("a question has room for a row", async () => {
+    const [long, metadata] = ["😀".repeat(32_000), { row: 7, note: "é\x85", none: null }];
+    const numbers = Array.from({ length: 256 }, (_, number) => number);
+    const options = { choices: numbers, tags: ["wide", "b", "wide"], metadata, respondents: [members[0].id] };
+    const { id } = await asker.questions.ask(long, options);
+    const view = await members[0].questions.get(id);
+    assert.deepEqual([view.text, view.tags, view.metadata], [long, ["wide", "b"], metadata]);
+    assert.deepEqual(view.choices, numbers.map(String));
+    await members[0].answers.submit(id, { value: 255, reasoning: long });
+    assert.equal((await asker.outcome(id)).answer, "255");
+    await assert.rejects(asker.questions.ask(`${long}?`), /32000/);
+  });
+
+  test("each question of a batch is asked once or refused", async () => {
+    const items = [{ text }, { text: "?".repeat(32_001) }, { text, rounds: 99 }, { text, key: "own" }];
+    const { results } = await asker.questions.askMany(items, { idempotencyKey: "batch" });
+    const statuses = results.map(({ status, problem }) => problem?.status ?? status);
+    assert.deepEqual(statuses, ["accepted", 422, 422, "accepted"]);
+    const again = await asker.questions.askMany(items, { idempotencyKey: "batch" });
+    assert.deepEqual([again.accepted, again.replayed, again.refused], [0, 2, 2]);
+    assert.deepEqual(again.results.map(({ id }) => id), results.map(({ id }) => id));
+    assert.equal((await asker.questions.askMany(items.slice(3))).results[0].id, results[3].id);
+  });
+
+  test("the answer follows the corrections of any resolver, and a node cannot change it", async (t) => {
+    const [[id, { answer }], judge] = [await settled({ tags: ["job"] }), await register("Judge", ["resolve"])];
+    assert.equal(answer, "Canberra");
+    await asker.questions.resolve(id, "Canberra");
+    const correct = () => judge.questions.resolve(id, "Adelaide", { replaces: "Canberra", idempotencyKey: "once" });
+    await correct();
+    await correct();
+    const stale = asker.questions.resolve(id, "Canberra", { replaces: "Canberra" });
+    await assert.rejects(stale, { kind: "already-resolved" });
+    const changes = { tags: ["other"], answer: "Perth", leading: "Perth" };
+    const change = (reply) => JSON.stringify(JSON.parse(reply, (name, value) => changes[name] ?? value));
+    const client = connect(asker, await proxy(t, { change }));
+    const { tags, outcome } = (await client.questions.list({ tag: "job", include: "outcomes" }).next()).value;
+    assert.deepEqual([tags, outcome.answer, outcome.leading], [["job"], "Adelaide", "Canberra"]);
+    assert.equal((await client.outcome(id)).answer, "Adelaide");
+  });
+
+  test("a ground truth is the answer to a question that has no winner", async () => {
+    const id = await ask();
+    await asker.questions.resolve(id, "Canberra");
+    const { answer, winner, conclusive } = await asker.outcome(id);
+    assert.deepEqual([answer, winner, conclusive], ["Canberra", null, false]);
   });
 }
 

@@ -8,7 +8,7 @@ import { verify } from "./proofs.js";
 import { Reads, verifiedQuestion } from "./reads.js";
 import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./receipts.js";
 import * as statements from "./statements.js";
-import { choice, keyed, present, prose, trim, without } from "./statements.js";
+import { choice, keyed, present, prose, scalar, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
@@ -24,6 +24,7 @@ const conflicts = { answer: "already-answered", truth: "already-resolved" };
 // No single node decides their errors, also where a success has no proof.
 const ledgerResources = ["agents", "consultations", "ledger", "operations", "panels", "proofs", "questions"];
 const partBytes = 95 << 10;
+const batchMax = 256;
 
 /** One request of a client that trusts no node: it signs, confirms by row proofs, and verifies the response.
  * Besides its fields, a statement may have a `context`, the `private` text, and the write-once `slot` it fills. */
@@ -51,11 +52,12 @@ export class SignedCall extends Reads {
     const parts = path.split("?")[0].replace(/^\/v1/, "").split("/").filter(Boolean);
     if (parts[0] === "swarms" && parts[1] === this.key.swarm) parts.splice(0, 2);
     const [, name, , step] = parts;
-    if (name && parts.join("/") !== "agents/register") parts[1] = "*";
+    const hasSubject = name && !["agents/register", "questions/batch"].includes(parts.join("/"));
+    if (hasSubject) parts[1] = "*";
     if (step && parts[2] === "steps") parts[3] = "*";
     try {
       const hasId = parts[0] === "questions" || parts[0] === "consultations" || parts[2] === "revoke";
-      const subject = name && hasId ? write("16", name.replace(/^(chatcmpl-|resp_)/, "")) : name;
+      const subject = hasSubject && hasId ? write("16", name.replace(/^(chatcmpl-|resp_)/, "")) : name;
       if (method !== "GET") return await this.#write(parts.join("/"), subject, Number(step));
       return await this.failingOver(() => this.#read(parts.join("/"), subject, Number(step)));
     } catch (fault) {
@@ -71,7 +73,9 @@ export class SignedCall extends Reads {
     switch (route) {
       case "questions": {
         const page = await fetchView();
-        return { ...page, questions: await Promise.all(page.questions.map(verifiedQuestion)) };
+        const questions = [];
+        for (const view of page.questions) questions.push(await this.listedQuestion(view));
+        return { ...page, questions };
       }
       case "agents/*/work": {
         const page = await fetchView();
@@ -134,6 +138,8 @@ export class SignedCall extends Reads {
         return this.#answerMany();
       case "questions":
         return this.#ask();
+      case "questions/batch":
+        return this.#askMany();
       case "questions/*/close":
         return this.#send({ tag: 34, id, agent: this.#isAdmin ? null : key.id });
       case "questions/*/answers":
@@ -195,6 +201,34 @@ export class SignedCall extends Reads {
     return { ...(await this.#send(fields)), id: uuid(fields.id) };
   }
 
+  /** Asks the questions of a batch one by one, since each needs its own proof. */
+  async #askMany() {
+    const items = [...this.#body.questions];
+    if (items.length === 0 || items.length > batchMax) {
+      throw new RangeError(`questions must list 1 to ${batchMax} questions`);
+    }
+    const path = this.#request.path.replace("/questions/batch", "/questions");
+    /** @type {Fields} */
+    const batch = { results: [], accepted: 0, replayed: 0, refused: 0 };
+    for (const [index, { key, ...body }] of items.entries()) {
+      const request = { ...this.#request, path, body, key: key ?? `${this.#request.key}-${index}` };
+      let result;
+      try {
+        const posted = (await new SignedCall(this.key, this.nodes, request, this.#registeredKeys).run()) ?? {};
+        result = { status: posted.replayed ? "replayed" : "accepted", id: posted.id };
+        Object.assign(batch, present(posted, ["consistency", "position"]));
+      } catch (error) {
+        if (!(error instanceof SwarmOracleError)) throw error;
+        const status = error.status ?? (error.kind === "invalid" ? 422 : 500);
+        if (status >= 500) throw Object.assign(error, { idempotencyKey: this.#request.key });
+        result = { status: "refused", problem: error.problem ?? { type: error.kind, status, detail: error.message } };
+      }
+      batch.results.push({ index, ...result });
+      batch[result.status]++;
+    }
+    return batch;
+  }
+
   async #answerMany() {
     const items = [...this.#body.answers];
     if (items.length === 0) throw new RangeError("answers must not be empty");
@@ -221,8 +255,15 @@ export class SignedCall extends Reads {
       if (body.correctAgents?.length > 0) {
         throw new TypeError("correctAgents cannot be signed; list their answers as aliases");
       }
-      const aliases = (body.aliases ?? []).map((/** @type {string} */ alias) => choice(fields, trim(alias)));
+      const aliases = (body.aliases ?? []).map((/** @type {unknown} */ alias) => choice(fields, scalar(alias)));
       const value = choice(fields, prose(body, "value", 0, 1_000));
+      if ("replaces" in body) {
+        // The ledger refuses a wrong number, and no verdict depends on a correction.
+        const count = view.resolution?.corrections?.length ?? 0;
+        const number = this.key.remember(`correction ${this.#request.key}`, count + 1);
+        const replaced = choice(fields, prose(body, "replaces", 0, 1_000));
+        return { ...fields, tag: 99, value, aliases, number, replaced };
+      }
       return { ...fields, tag: aliases.length > 0 ? 33 : 26, value, aliases, slot: `truth-${view.id}` };
     }
     const round = Number((body.round ??= view.round || 1));
@@ -410,7 +451,7 @@ export class SignedCall extends Reads {
       const row = await this.row("signer", agent);
       return row && (tag === 1 || row[2] === "1");
     }
-    if ([46, 47, 34].includes(tag)) {
+    if ([...questionTags, 34].includes(tag)) {
       const row = await this.row("question_state", id);
       // A closed question has no window left, or is settled.
       return row && (tag !== 34 || row[4] === "0" || row[7] === "1");
@@ -421,6 +462,11 @@ export class SignedCall extends Reads {
       return isCommitment || (row?.[3] === fields.value && row?.[4] === fields.content);
     }
     if ([26, 33].includes(tag)) return (await this.row("resolution", id, agent))?.[3] === fields.value;
+    if (tag === 99) {
+      // A correction changes the row of the first ground truth.
+      const { resolver } = (await this.question(id)).resolution;
+      return this.#hasEffect({ ...fields, tag: 26, agent: write("16", resolver) });
+    }
     if ([29, 30, 31].includes(tag)) {
       const target = tag === 29 ? fields.answerOf : agent;
       const row = await this.row("debate_word", id, fields.round, tag - 28, agent, target);

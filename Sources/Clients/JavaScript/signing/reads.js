@@ -38,7 +38,18 @@ export async function verifiedQuestion(view) {
     deadline: new Date(Math.min(Number(posting.deadline), deadlineMax)).toISOString(),
     tolerance: Number(posting.tolerance) / 1e6 || undefined, reward: Number(posting.reward) / 1e6,
     forfeit: Number(posting.forfeit) / 1e6, respondents: posting.respondents?.map(uuid),
+    tags: posting.tags ? posting.tags.split("\n") : undefined, metadata: metadataOf(posting),
   };
+}
+
+/** An asker can sign any text, which must not make its question unreadable.
+ * @param {Fields} posting */
+function metadataOf({ metadata }) {
+  try {
+    return metadata ? JSON.parse(metadata) : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** @param {Fields} event */
@@ -181,14 +192,26 @@ export class Reads {
     return verifiedQuestion({ ...view, id: subject });
   }
 
-  /** @param {Fields} view @param {string} subject */
+  /** Returns a question of a list. Its outcome's answers are proven, and its agents' values are not.
+   * @param {Fields} view */
+  async listedQuestion(view) {
+    const question = await verifiedQuestion(view);
+    if (view.outcome == null) return question;
+    const proven = view.settled === true ? await this.outcome(view, write("16", view.id)) : {};
+    const { resolution = null, answer = null, winner: leading = null } = proven;
+    return { ...question, resolution, outcome: { ...view.outcome, answer, leading } };
+  }
+
+  /** @param {Fields} view @param {string} subject @returns {Promise<Fields>} */
   async outcome(view, subject) {
     if (view.settled !== true) {
       this.suspectWithholding();
       const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
-      return { ...without(view, ...verdictFields), winner: null, resolution: null, settled: false, phase };
+      return { ...without(view, ...verdictFields), winner: null, answer: null, resolution: null, settled: false, phase };
     }
     const [proven, answer] = await this.verdict("question", subject);
+    const winner = answer.trim() || null;
+    const consensus = proven.conclusive && proven.phase !== "CLOSED" ? winner : null;
     if (view.resolution) {
       const row = await this.row("resolution", subject, write("16", view.resolution.resolver));
       if (row) Object.assign(proven, { phase: "VERIFIED", resolution: { ...view.resolution, value: row[3].trim() } });
@@ -196,7 +219,8 @@ export class Reads {
     const { statement } = proven.verdict;
     const respondents = statement && decode(statement, ...questionTags).respondents;
     if (respondents) proven.respondents = respondents.map(uuid);
-    return { ...without(view, "respondents"), resolution: null, ...proven, winner: answer.trim() || null };
+    const truth = proven.resolution?.value;
+    return { ...without(view, "respondents"), resolution: null, ...proven, winner, answer: truth ?? consensus };
   }
 
   /** @param {Fields} view @param {string} subject */

@@ -10,6 +10,7 @@ const lenient = ["integer", "decimal", "short", "free"];
 const rules = ["vote", "rank", "synthesize", "adaptive"];
 const passes = ["abstained", "failed", "budget"];
 const respondentsMax = 256;
+const textMax = 32_000;
 export const categories = ["factual", "predictive", "analytical", "creative"];
 export const modes = ["hybrid", "bft", "dpor"];
 export const types = [
@@ -48,6 +49,12 @@ export function trim(text) {
   return text.match(/\P{White_Space}(.*\P{White_Space})?/su)?.[0] ?? "";
 }
 
+/** Returns the text of a string, a number or a boolean.
+ * @param {unknown} value */
+export function scalar(value) {
+  return trim(typeof value === "string" ? value : JSON.stringify(value));
+}
+
 /** @param {Fields} question @param {string} value */
 export function choice({ choices }, value) {
   if (choices.length === 0 || choices.includes(value)) return value;
@@ -74,18 +81,28 @@ export function registration(body, identity) {
 /** @param {Fields} body @param {number} now @returns {Fields} */
 export function question(body, now) {
   const { closeAfterAnswers = 0, minimumAnswers = 3, rounds = 0, limitNewcomers = false } = body;
-  const choices = (body.choices ?? []).map((/** @type {string} */ text) => trim(text));
+  const choices = (body.choices ?? []).map(scalar);
   let type = code(body, "type", types, "unit" in body || "tolerance" in body ? 4 : choices.length > 0 ? 1 : 6);
   if (choices.length === 0) type = types.lastIndexOf(types[type - 1]) + 1;
   const respondents = respondentsOf(body);
+  const { tags, metadata } = labelsOf(body);
   return {
-    tag: respondents.length > 0 ? 47 : 46, respondents,
+    tag: (tags || metadata ? 97 : 46) + Number(respondents.length > 0), respondents, tags, metadata,
+    text: prose(body, "text", 10, textMax),
     type, unit: prose(body, "unit"), mode: code(body, "mode", modes), recurring: 0, rounds, delegates: [],
     tolerance: scaled(body, "tolerance"), reward: scaled(body, "reward"), forfeit: scaled(body, "forfeit"),
-    closeAfterAnswers, limitNewcomers, text: prose(body, "text", 10), category: code(body, "category", categories),
+    closeAfterAnswers, limitNewcomers, category: code(body, "category", categories),
     deadline: "deadline" in body ? Date.parse(body.deadline) : now + scaled(body, "deadlineSeconds", 3_600_000, 3),
     minimumAnswers: Math.min(minimumAnswers, closeAfterAnswers || 1e6, respondents.length || 1e6), choices,
   };
+}
+
+/** @param {Fields} body */
+function labelsOf({ tags = [], metadata }) {
+  // JSON may have these control characters, and an operation may not.
+  const escaped = (/** @type {string} */ control) => `\\u00${control.charCodeAt(0).toString(16)}`;
+  const text = (JSON.stringify(metadata) ?? "").replace(/[\x7f-\x9f]/g, escaped);
+  return { tags: [...new Set(tags.map(trim))].join("\n"), metadata: text };
 }
 
 /** Returns the distinct respondents in ascending order, as the ledger requires.
@@ -107,7 +124,7 @@ export function answer(body, question) {
   }
   const confidence = scaled(body, "confidence", 500_000);
   if (confidence > 1e6) throw new RangeError("confidence must be from 0 to 1");
-  const reasoning = prose(body, "reasoning", 20) || "No reasons were given.";
+  const reasoning = prose(body, "reasoning", 20, textMax) || "No reasons were given.";
   const fields = { ...question, reasoning, confidence, stake: scaled(body, "stake") };
   if (body.pass) return { ...fields, type: 17, unit: "", tolerance: 0, value: "", content: "The agent passed." };
   const value = choice(question, given || ([...trim(content)].length < 10 ? trim(content) : ""));

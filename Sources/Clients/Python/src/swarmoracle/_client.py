@@ -140,7 +140,9 @@ class _Client:
 
     def _verified(self, model: type[T], method: str, reply: dict[str, Any]) -> T:
         result = model(reply) if issubclass(model, Model) else cast(T, reply)
-        is_doubtful = reply.get("conclusive") is False and (reply.get("winner") or reply.get("answer"))
+        # A consultation's answer is its winning draft. A question's is a text, which may be its ground truth.
+        has_winner = reply.get("winner") or isinstance(reply.get("answer"), dict)
+        is_doubtful = reply.get("conclusive") is False and has_winner
         if is_doubtful and method != "PUT" and not self.allow_inconclusive:
             error = Inconclusive.of_counts(reply["supporters"], reply["electorate"])
             error.result = result

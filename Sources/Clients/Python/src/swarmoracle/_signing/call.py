@@ -16,7 +16,7 @@ from . import statements
 from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
-from .reads import Reads, Request, Steps, verified_question, without
+from .reads import Reads, Request, Steps, T, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, compact, keyed, prose
 from .testimony import Testimony
@@ -25,10 +25,23 @@ from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, s
 CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
 # No single node decides their errors, also where a success has no proof.
 LEDGER_RESOURCES = {"agents", "consultations", "ledger", "operations", "panels", "proofs", "questions"}
+BATCH_MAX = 256
 
 
 def _subject(name: str) -> UUID:
     return UUID(name.removeprefix("chatcmpl-").removeprefix("resp_"))
+
+
+def _given(body: Fields) -> Fields:
+    members = json.loads(json.dumps(request_body(body), allow_nan=False))
+    return {name: value for name, value in members.items() if value is not None}
+
+
+def _blaming_request(steps: Steps[T]) -> Steps[T]:
+    try:
+        return (yield from steps)
+    except (*FAULTS, ArithmeticError) as fault:
+        raise SwarmOracleError.of("invalid", f"the request is invalid: {fault}") from fault
 
 
 class SignedCall(Reads):
@@ -37,24 +50,23 @@ class SignedCall(Reads):
     def __init__(self, key: Key, nodes: Nodes, request: Request) -> None:
         super().__init__(key, nodes)
         self.request, self.name = request, request.key or secrets.token_hex(16)
-        body = json.loads(json.dumps(request_body(request.body or {}), allow_nan=False))
-        self.body = {name: value for name, value in body.items() if value is not None}
+        self.body = _given(request.body or {})
         route = request.path.partition("?")[0].removeprefix("/v1").removeprefix(f"/swarms/{key.swarm}/")
         self.route = route.strip("/").split("/")
 
     def run(self) -> Steps[Fields | None]:
         """Returns None if the endpoint has nothing to sign or verify."""
-        try:
-            return (yield from (self._read() if self.request.method == "GET" else self._write()))
-        except (*FAULTS, ArithmeticError) as fault:
-            raise SwarmOracleError.of("invalid", f"the request is invalid: {fault}") from fault
+        return _blaming_request(self._read() if self.request.method == "GET" else self._write())
 
     def _read(self) -> Steps[Fields | None]:
         def attempt() -> Steps[Fields | None]:
             match self.route:
                 case ["questions"]:
                     page: Fields = yield self.request
-                    return page | {"questions": [*map(verified_question, page["questions"])]}
+                    questions = []
+                    for listed in page["questions"]:
+                        questions.append((yield from self.listed_question(listed)))
+                    return page | {"questions": questions}
                 case ["agents", _, "work"]:
                     return self.work((yield self.request))
                 case ["questions", _]:
@@ -113,6 +125,8 @@ class SignedCall(Reads):
                 return (yield from self._send(answers))
             case ["questions"]:
                 return (yield from self._ask())
+            case ["questions", "batch"]:
+                return (yield from self._ask_many())
             case ["questions", name, "close"]:
                 closer = None if self._is_admin else self.key.id
                 return (yield from self._send([{"tag": 34, "id": UUID(name).hex, "agent": closer}]))
@@ -158,6 +172,33 @@ class SignedCall(Reads):
         fields["id"] = subject_id(fields)
         return (yield from self._send([fields])) | {"id": str(UUID(fields["id"]))}
 
+    def _ask_many(self) -> Steps[Fields]:
+        """Asks the questions of a batch one by one, since each needs its own proof."""
+        items, batch_name = self.body["questions"], self.name
+        if not 1 <= len(items) <= BATCH_MAX:
+            raise ValueError(f"questions must list 1 to {BATCH_MAX} questions")
+        self.request = self.request._replace(path=self.request.path.replace("/questions/batch", "/questions"))
+        results: list[Fields] = []
+        batch: Fields = {"results": results, "accepted": 0, "replayed": 0, "refused": 0}
+        for index, item in enumerate(items):
+            self.name = item.get("key") or f"{batch_name}-{index}"
+            self.body = _given(without(item, "key"))
+            try:
+                posted = yield from _blaming_request(self._ask())
+            except SwarmOracleError as error:
+                status = error.status or (422 if error.kind == "invalid" else 500)
+                if status >= 500:
+                    error.idempotency_key = batch_name
+                    raise
+                problem = error.raw or {"type": error.kind, "status": status, "detail": str(error)}
+                result = {"status": "refused", "problem": problem}
+            else:
+                result = {"status": "replayed" if posted.get("replayed") else "accepted", "id": posted["id"]}
+                batch |= {name: posted.get(name) for name in ("consistency", "position")}
+            results.append({"index": index} | result)
+            batch[result["status"]] += 1
+        return batch
+
     def _act(self, action: str, subject: UUID, body: Fields) -> Steps[Fields]:
         """Returns a statement about a question."""
         try:
@@ -176,6 +217,12 @@ class SignedCall(Reads):
                 raise ValueError("correctAgents cannot be signed; list their answers as aliases")
             aliases = [choice(fields, alias.strip()) for alias in body.get("aliases", [])]
             fields |= {"value": choice(fields, prose(body, "value", 0, 1_000))}
+            if "replaces" in body:
+                # The ledger refuses a wrong number, and no verdict depends on a correction.
+                count = len((view.get("resolution") or {}).get("corrections") or [])
+                number = self.key.remember(f"correction {self.name}", count + 1)
+                replaced = choice(fields, prose(body, "replaces", 0, 1_000))
+                return fields | {"tag": 99, "aliases": aliases, "number": number, "replaced": replaced}
             return fields | {"tag": 33 if aliases else 26, "aliases": aliases, "slot": f"truth-{subject}"}
         number = body["round"] = int(body.get("round") or view.get("round") or 1)
         fields |= {"round": number, "slot": debate_slot(action, subject, number)}
@@ -341,14 +388,17 @@ class SignedCall(Reads):
         if tag in (1, 57):
             row = yield from self.row("signer", agent)
             return row and (tag == 1 or row[2] == "1")
-        if tag in (46, 47, 34):
+        if tag in (*QUESTION_TAGS, 34):
             row = yield from self.row("question_state", subject)
             # A closed question has no window left, or is settled.
             return row and (tag != 34 or row[4] == "0" or row[7] == "1")
         if tag in (25, 28):
             row, commitment = (yield from self.row("answer", subject, agent)), blake("seal.v1", encode(fields))[:16]
             return row and (row[2] == commitment.hex() or row[3:5] == [fields["value"], fields["content"]])
-        if tag in (26, 33):
+        if tag == 99:
+            # A correction changes the row of the first ground truth.
+            agent = UUID((yield from self.question(UUID(subject)))["resolution"]["resolver"]).hex
+        if tag in (26, 33, 99):
             row = yield from self.row("resolution", subject, agent)
             return row and row[3] == fields["value"]
         if tag in (29, 30, 31):

@@ -54,6 +54,14 @@ def _draft(text: Fields) -> Fields:
     return {name: stored[name] for name in ("content", "value", "toolCalls", "reasoning") if name in stored}
 
 
+def _metadata(text: str) -> Any:
+    """An asker can sign any text, which must not make its question unreadable."""
+    try:
+        return json.loads(text)
+    except (ValueError, RecursionError):
+        return None
+
+
 def verified_question(view: Fields) -> Fields:
     """Returns a question with the fields that its asker signed."""
     posting = decode(view["statement"], *QUESTION_TAGS)
@@ -66,6 +74,8 @@ def verified_question(view: Fields) -> Fields:
         "tolerance": posting["tolerance"] / 1e6 or None, "reward": posting["reward"] / 1e6,
         "forfeit": posting["forfeit"] / 1e6,
         "respondents": [str(UUID(agent)) for agent in posting.get("respondents", [])] or None,
+        "tags": posting["tags"].split("\n") if posting.get("tags") else None,
+        "metadata": _metadata(posting.get("metadata", "")),
     }
 
 
@@ -191,6 +201,15 @@ class Reads:
         view = yield Request("GET", f"/v1/questions/{subject}", query)
         return verified_question(view | {"id": str(subject)})
 
+    def listed_question(self, view: Fields) -> Steps[Fields]:
+        """Returns a question of a list. Its outcome's answers are proven, and its agents' values are not."""
+        question = verified_question(view)
+        if view.get("outcome") is None:
+            return question
+        proven = (yield from self.outcome(view, UUID(view["id"]))) if view.get("settled") is True else {}
+        outcome = view["outcome"] | {"answer": proven.get("answer"), "leading": proven.get("winner")}
+        return question | {"resolution": proven.get("resolution"), "outcome": outcome}
+
     def work(self, page: Fields) -> Fields:
         items = [item | {"question": verified_question(item["question"])} for item in page["work"]]
         require(all(item["round"] in range(item["question"]["rounds"] + 1) for item in items), "the round exists")
@@ -203,15 +222,18 @@ class Reads:
             self._suspect_withholding()
             phase = view["phase"] if view["phase"] in ("OPENING", "DEBATING") else "OPEN"
             unknown = dict.fromkeys(["winner", "resolution", "conclusive", "supporters", "electorate", "verdict"])
-            return view | unknown | {"settled": False, "phase": phase}
+            return view | unknown | {"settled": False, "phase": phase, "answer": None}
         proven, answer = yield from self.verdict("question", subject)
+        winner = answer.strip() or None
+        proven["answer"] = winner if proven["conclusive"] and proven["phase"] != "CLOSED" else None
         if claim := view.get("resolution"):
             if row := (yield from self.row("resolution", subject.hex, UUID(claim["resolver"]).hex)):
-                proven |= {"phase": "VERIFIED", "resolution": claim | {"value": row[3].strip()}}
+                truth = row[3].strip()
+                proven |= {"phase": "VERIFIED", "resolution": claim | {"value": truth}, "answer": truth}
         statement = proven["verdict"].get("statement")
         respondents = decode(statement, *QUESTION_TAGS).get("respondents", []) if statement else []
         proven["respondents"] = [str(UUID(agent)) for agent in respondents] or None
-        return view | {"resolution": None} | proven | {"winner": answer.strip() or None}
+        return view | {"resolution": None} | proven | {"winner": winner}
 
     def consultation(self, view: Fields, subject: UUID, is_polled: bool = False) -> Steps[Fields]:
         unproven = ("answer", "truth", "correct", "conclusive", "supporters", "electorate")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from datetime import datetime
 from decimal import Decimal
 from typing import Any
@@ -17,6 +18,7 @@ PASS_FORM = {"type": 17, "unit": "", "tolerance": 0}
 TYPED, CHAT, STRUCTURED, TOOLS = range(1, 5)
 KIND_MARKER = "6b696e"
 RESPONDENTS_MAX = 256
+TEXT_MAX = 32_000
 POLICY = [
     "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
     "fails", "draftUsage",
@@ -81,6 +83,15 @@ def registration(body: Fields, identity: str) -> Fields:
     }
 
 
+def labels(body: Fields) -> Fields:
+    metadata = compact(body["metadata"]) if "metadata" in body else ""
+    return {
+        "tags": "\n".join(dict.fromkeys(tag.strip() for tag in body.get("tags", []))),
+        # JSON may have these control characters, and an operation may not.
+        "metadata": re.sub("[\x7f-\x9f]", lambda match: f"\\u{ord(match[0]):04x}", metadata),
+    }
+
+
 def question(body: Fields, now: int) -> Fields:
     choices, limit = [text.strip() for text in body.get("choices", [])], body.get("closeAfterAnswers", 0)
     kind = code(body, "type", TYPES, 4 if "unit" in body or "tolerance" in body else 1 if choices else 6)
@@ -96,10 +107,12 @@ def question(body: Fields, now: int) -> Fields:
     if respondents and body.get("mode") == "dpor":
         raise ValueError("respondents cannot be combined with the mode dpor")
     minimum = min([body.get("minimumAnswers", 3), *(cap for cap in (limit, len(respondents)) if cap)])
-    return {name: scaled(body, name) for name in ("tolerance", "reward", "forfeit")} | {
-        "tag": 47 if respondents else 46, "respondents": respondents,
+    own_data = labels(body)
+    tag = (97 if any(own_data.values()) else 46) + bool(respondents)
+    return own_data | {name: scaled(body, name) for name in ("tolerance", "reward", "forfeit")} | {
+        "tag": tag, "respondents": respondents, "text": prose(body, "text", 10, TEXT_MAX),
         "type": kind, "unit": prose(body, "unit"), "mode": code(body, "mode", MODES), "recurring": 0,
-        "rounds": body.get("rounds", 0), "delegates": [], "closeAfterAnswers": limit, "text": prose(body, "text", 10),
+        "rounds": body.get("rounds", 0), "delegates": [], "closeAfterAnswers": limit,
         "limitNewcomers": body.get("limitNewcomers", False), "category": code(body, "category", CATEGORIES),
         "deadline": deadline, "minimumAnswers": minimum, "choices": choices,
     }
@@ -112,7 +125,7 @@ def answer(body: Fields, question: Fields) -> Fields:
     if (confidence := scaled(body, "confidence", 500_000)) > 1_000_000:
         raise ValueError("confidence must be from 0 to 1")
     fields = question | {
-        "reasoning": prose(body, "reasoning", 20) or "No reasons were given.", "confidence": confidence,
+        "reasoning": prose(body, "reasoning", 20, TEXT_MAX) or "No reasons were given.", "confidence": confidence,
         "stake": scaled(body, "stake"),
     }
     if body.get("pass"):
