@@ -24,6 +24,7 @@ from ._pools import CALLS_MAX, LoopPool, LoopPools
 from ._process import ProcessLocal
 from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, is_about_lease, waiting_seconds
 from ._serving import Function, Serving
+from ._steps import Request, drive, drive_async
 from ._survey import Surveyor
 from ._workers import AsyncWorker, Worker
 
@@ -134,7 +135,6 @@ class _Client:
         if self._nodes.key is None:
             return None
         from ._signing.call import SignedCall
-        from ._signing.reads import Request
 
         return SignedCall(self._nodes.key, self._nodes, Request(*request))
 
@@ -333,20 +333,13 @@ class SwarmOracle(_Client, Resources):
         """Sends a request to any endpoint; `model` may be `dict`. Set `read` if the request writes
         nothing, so that it is retried on other nodes regardless of its HTTP method."""
         if signed := self._signed(method, path, query, body, key):
-            steps = signed.run()
-            try:
-                step = next(steps)
-                while True:
-                    self._closed.wait(step.pause)
-                    call = signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
-                    try:
-                        reply = self._send(dict, call)
-                    except SwarmOracleError as error:
-                        step = steps.throw(error)
-                    else:
-                        step = steps.send(reply)
-            except StopIteration as end:
-                verified = end.value
+
+            def send(step: Request) -> object:
+                self._closed.wait(step.pause)
+                signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
+                return self._send(dict, signed.call)
+
+            verified = drive(signed.run(), send)
             if verified is not None:
                 return self._verified(model, method, verified)
         return self._send(model, self._begin(method, path, query, body, key, secret, read, timeout))
@@ -569,20 +562,13 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         """Sends a request to any endpoint; `model` may be `dict`. Set `read` if the request writes
         nothing, so that it is retried on other nodes regardless of its HTTP method."""
         if signed := self._signed(method, path, query, body, key):
-            steps = signed.run()
-            try:
-                step = next(steps)
-                while True:
-                    await asyncio.sleep(step.pause)
-                    call = signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
-                    try:
-                        reply = await self._queue(dict, call, timeout)
-                    except SwarmOracleError as error:
-                        step = steps.throw(error)
-                    else:
-                        step = steps.send(reply)
-            except StopIteration as end:
-                verified = end.value
+
+            async def send(step: Request) -> object:
+                await asyncio.sleep(step.pause)
+                signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
+                return await self._queue(dict, signed.call, timeout)
+
+            verified = await drive_async(signed.run(), send)
             if verified is not None:
                 return self._verified(model, method, verified)
         return await self._queue(model, self._begin(method, path, query, body, key, secret, read, timeout), timeout)

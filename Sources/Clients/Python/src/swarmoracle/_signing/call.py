@@ -11,12 +11,13 @@ from nacl.signing import SigningKey
 
 from .._errors import INVALID_KINDS, SwarmOracleError, VerificationFailure
 from .._retry import REGISTERED_KEYS, Nodes
+from .._steps import Request, Steps, T
 from .._values import request_body
 from . import statements
 from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
-from .reads import Reads, Request, Steps, T, without
+from .reads import Reads, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, compact, keyed, prose
 from .testimony import Testimony

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Generator, Mapping
+from collections.abc import Callable, Mapping
 from datetime import datetime, timedelta
-from typing import Any, NamedTuple, TypeVar
+from typing import Any, TypeVar
 from urllib.parse import quote
 from uuid import UUID
 
 from .._errors import ClientClosed, SwarmOracleError, Unreachable, VerificationFailure
 from .._retry import Call, Nodes, passes
+from .._steps import Request, Steps
 from .key import Key
 from .proofs import FAULTS, require
 from .receipts import digest, proven_row, verdict_row
@@ -23,18 +24,6 @@ MODES = ["hybrid", "bft", "dpor"]
 LENIENT = ["integer", "decimal", "short", "free"]
 TYPES = ["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", *LENIENT, *LENIENT]
 PHASES = ["drafting", "debating", "ranking", "synthesizing", "reviewing"]
-
-
-class Request(NamedTuple):
-    method: str
-    path: str
-    query: Mapping[str, Any] | None = None
-    body: Fields | None = None
-    key: str | None = None
-    pause: float = 0.0
-
-
-Steps = Generator[Request, Any, T]
 
 
 def label(position: int) -> str:
