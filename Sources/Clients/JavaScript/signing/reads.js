@@ -207,7 +207,8 @@ export class Reads {
     if (view.settled !== true) {
       this.suspectWithholding();
       const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
-      return { ...without(view, ...verdictFields), winner: null, answer: null, resolution: null, settled: false, phase };
+      const unknown = { winner: null, answer: null, resolution: null };
+      return { ...without(view, ...verdictFields), ...unknown, settled: false, phase };
     }
     const [proven, answer] = await this.verdict("question", subject);
     const winner = answer.trim() || null;

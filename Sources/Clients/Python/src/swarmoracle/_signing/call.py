@@ -192,7 +192,7 @@ class SignedCall(Reads):
                     error.idempotency_key = batch_name
                     raise
                 problem = error.raw or {"type": error.kind, "status": status, "detail": str(error)}
-                result = {"status": "refused", "problem": problem}
+                result: Fields = {"status": "refused", "problem": problem}
             else:
                 result = {"status": "replayed" if posted.get("replayed") else "accepted", "id": posted["id"]}
                 batch |= {name: posted.get(name) for name in ("consistency", "position")}

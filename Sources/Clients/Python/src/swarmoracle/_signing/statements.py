@@ -148,7 +148,7 @@ def grace_under(body: Fields, panel: Fields) -> Fields:
     turns_adaptive = body.get("decide") == "adaptive" and RULES[panel["rule"] - 1] != "adaptive"
     if not turns_adaptive or not panel.get("graceSeconds"):
         return panel
-    return panel | {"graceSeconds": max(panel["graceSeconds"], body.get("seconds", panel["seconds"]) // 4)}
+    return panel | {"graceSeconds": max(panel["graceSeconds"], (panel | body)["seconds"] // 4)}
 
 
 def oldest_form(fields: Fields, *, needs_options: bool = False) -> Fields:
