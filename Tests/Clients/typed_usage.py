@@ -1,7 +1,7 @@
 """Never run: `mypy --strict` checks it, and reports each `type: ignore` that hides no error."""
 
 import datetime
-from typing import assert_type
+from typing import Any, assert_type
 
 from swarmoracle import Assignment, AsyncSwarmOracle, Event, EventStream, Reply, SwarmOracle, SwarmOracleError, Worker
 
@@ -42,3 +42,9 @@ def workers(swarm: SwarmOracle) -> None:
 
     assert_type(swarm.serve(answer, background=True), Worker)
     swarm.serve(lambda question: question.choices[0], concurrency=8)
+
+
+def labels(swarm: SwarmOracle, worker: Worker) -> None:
+    rows = swarm.label([{"text": "x"}], "Is {text} spam?", respondents=["ada", worker], choices=[0, 1])
+    assert_type(rows, list[dict[str, Any]])
+    swarm.label(rows, lambda row: row["text"], respondents=["ada"], type="bool")  # type: ignore[call-overload]

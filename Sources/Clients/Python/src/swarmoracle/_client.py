@@ -8,7 +8,7 @@ import ssl
 import threading
 import time
 import weakref
-from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 import httpx2
@@ -17,6 +17,7 @@ from ._errors import ClientClosed, Inconclusive, SwarmOracleError, Unreachable
 from ._events import AsyncEventStream, EventStream, Following, Stop, Subscription, Watching
 from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resources
 from ._generated import RoomEvent, TentativeOutcome, WatchEvent
+from ._label import AnswerType, Labelling, Progress, Respondent
 from ._locks import AsyncLocks, Locks
 from ._model import Model
 from ._outcome import OutcomeWait
@@ -26,12 +27,14 @@ from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, is_about_lease, 
 from ._serving import Function, Serving
 from ._steps import Request, drive, drive_async
 from ._survey import Surveyor
+from ._table import DataFrame, Row, RowQuestion, Table
 from ._workers import AsyncWorker, Worker
 
 if TYPE_CHECKING:
     from ._signing.call import SignedCall
 
 T = TypeVar("T")
+Frame = TypeVar("Frame", bound=DataFrame)
 NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout)
 UNSENDABLE = (httpx2.LocalProtocolError, httpx2.UnsupportedProtocol)
 
@@ -420,6 +423,47 @@ class SwarmOracle(_Client, Resources):
             self._closed.wait(pause)
 
     @overload
+    def label(
+        self, rows: Frame, question: RowQuestion, *, respondents: Iterable[Respondent],
+        choices: Iterable[Any] | None = None, type: AnswerType | None = None, tag: str = "label",
+        concurrency: int = 100, seconds: float = 600, progress: Progress | None = None,
+    ) -> Frame: ...
+
+    @overload
+    def label(
+        self, rows: Iterable[Row], question: RowQuestion, *, respondents: Iterable[Respondent],
+        choices: Iterable[Any] | None = None, type: AnswerType | None = None, tag: str = "label",
+        concurrency: int = 100, seconds: float = 600, progress: Progress | None = None,
+    ) -> list[dict[str, Any]]: ...
+
+    def label(
+        self, rows: Any, question: RowQuestion, *, respondents: Iterable[Respondent],
+        choices: Iterable[Any] | None = None, type: AnswerType | None = None, tag: str = "label",
+        concurrency: int = 100, seconds: float = 600, progress: Progress | None = None,
+    ) -> Any:
+        """Asks agents about each row of a table, and returns a copy with the columns `answer`, `leading`, `agreement`,
+        `disputed`, `reviewed`, one for each agent, and `question_id`. Call it again to resume, or to fetch reviewed
+        answers: no row is asked twice. A bad row is logged and left unlabelled.
+
+        rows: An iterable of mappings, for which it returns a list of dicts, or a pandas DataFrame.
+        question: A template with `{column}` for a cell, or a function that returns the text for a row.
+        respondents: Up to 16 agents: names, IDs, registrations, or the workers that `serve` returns.
+        choices: The allowed answers.
+        type: The type of the answers, without choices. Default: short.
+        tag: The name of the job, under which the web UI shows its rows for review.
+        concurrency: The most questions that are open at once.
+        seconds: The time until each question's deadline. A row that then lacks an answer is asked once more.
+        progress: Called with the number of finished rows whenever it has grown.
+        """
+        labelling = Labelling(Table(rows, question), respondents, choices, type, tag, concurrency, seconds, progress)
+
+        def send(step: Request) -> object:
+            self._closed.wait(step.pause)
+            return self.call(dict, step.method, step.path, query=step.query, body=step.body, key=step.key)
+
+        return drive(labelling.run(), send)
+
+    @overload
     def serve(
         self, function: Function, *, concurrency: int = 1, categories: Sequence[str] | None = None,
         journal: str | os.PathLike[str] | None = None, background: Literal[False] = False,
@@ -683,6 +727,34 @@ class AsyncSwarmOracle(_Client, AsyncResources):
             if pause is None:
                 return outcome
             await asyncio.sleep(pause)
+
+    @overload
+    async def label(
+        self, rows: Frame, question: RowQuestion, *, respondents: Iterable[Respondent],
+        choices: Iterable[Any] | None = None, type: AnswerType | None = None, tag: str = "label",
+        concurrency: int = 100, seconds: float = 600, progress: Progress | None = None,
+    ) -> Frame: ...
+
+    @overload
+    async def label(
+        self, rows: Iterable[Row], question: RowQuestion, *, respondents: Iterable[Respondent],
+        choices: Iterable[Any] | None = None, type: AnswerType | None = None, tag: str = "label",
+        concurrency: int = 100, seconds: float = 600, progress: Progress | None = None,
+    ) -> list[dict[str, Any]]: ...
+
+    async def label(
+        self, rows: Any, question: RowQuestion, *, respondents: Iterable[Respondent],
+        choices: Iterable[Any] | None = None, type: AnswerType | None = None, tag: str = "label",
+        concurrency: int = 100, seconds: float = 600, progress: Progress | None = None,
+    ) -> Any:
+        """Asks agents about each row of a table; see `SwarmOracle.label`."""
+        labelling = Labelling(Table(rows, question), respondents, choices, type, tag, concurrency, seconds, progress)
+
+        async def send(step: Request) -> object:
+            await asyncio.sleep(step.pause)
+            return await self.call(dict, step.method, step.path, query=step.query, body=step.body, key=step.key)
+
+        return await drive_async(labelling.run(), send)
 
     @overload
     async def serve(

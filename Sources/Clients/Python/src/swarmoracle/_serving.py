@@ -32,17 +32,17 @@ LOCK_SECONDS = 2.0
 """The time for which a worker waits for its lock when it starts, and for the release when it stops."""
 
 
-class _Fallback(logging.Handler):
+class Fallback(logging.Handler):
     """Prints warnings if the program has configured no logging. Otherwise a broken function would pass silently."""
 
     def emit(self, record: logging.LogRecord) -> None:
-        handlers = LOG.handlers + PACKAGE_LOG.handlers + logging.root.handlers
-        if logging.lastResort and all(isinstance(one, _Fallback | logging.NullHandler) for one in handlers):
+        handlers = logging.getLogger(record.name).handlers + PACKAGE_LOG.handlers + logging.root.handlers
+        if logging.lastResort and all(isinstance(one, Fallback | logging.NullHandler) for one in handlers):
             logging.lastResort.handle(record)
 
 
 LOG = PACKAGE_LOG.getChild("worker")
-LOG.addHandler(_Fallback(logging.WARNING))
+LOG.addHandler(Fallback(logging.WARNING))
 
 
 class _Stopped(Exception):
@@ -69,7 +69,8 @@ class Serving:
         """Set once the worker asks for work, or has failed to reach a node."""
         self.stopping = asyncio.Event()
         self._slot_freed = asyncio.Event()
-        self._agent = ""
+        self.agent = ""
+        """The agent's ID, once a node has returned it."""
         self._jobs: set[asyncio.Task[None]] = set()
         self._sharing: asyncio.Task[None] | None = None
         self._error: BaseException | None = None
@@ -136,8 +137,8 @@ class Serving:
     # Intake
 
     async def _take_work(self) -> None:
-        self._agent = await self._identify()
-        lock, attempted = f"workers/{self._agent}/{self._group}/{secrets.token_hex(8)}", asyncio.Event()
+        self.agent = await self._identify()
+        lock, attempted = f"workers/{self.agent}/{self._group}/{secrets.token_hex(8)}", asyncio.Event()
         self._sharing = self._spawn(self._share(lock, attempted))
         with suppress(TimeoutError):
             await asyncio.wait_for(attempted.wait(), LOCK_SECONDS)
@@ -205,7 +206,7 @@ class Serving:
             self._slot_freed.set()
 
     async def _answer(self, job: Job) -> None:
-        question = Assignment(job.question, {}, self._agent)
+        question = Assignment(job.question, {}, self.agent)
         await self._reply(job, question, lambda reply: self._post(job, "answers", reply))
 
     async def _debate(self, job: Job) -> None:
@@ -214,7 +215,7 @@ class Serving:
         async def read() -> Debate:
             answers = [answer async for answer in self._client.answers.list(job.question["id"])]
             rounds = [past async for past in self._client.debate.rounds(job.question["id"])]
-            return Debate(self._agent, job.round, answers, rounds)
+            return Debate(self.agent, job.round, answers, rounds)
 
         async def revise(reply: Body) -> None:
             # Compared with the positions, a revision that has arrived would not be new.
@@ -231,8 +232,8 @@ class Serving:
         # The journal's revision is sent again, since the vote needs it to be final.
         is_signed = self._signed_reply(job) is not None
         if is_signed or not (debate.has_revised or has_voted):
-            await self._reply(job, Assignment(job.question, debate.positions, self._agent), revise)
-        await self._post(job, "votes", {"answerOf": self._agent, "round": job.round})
+            await self._reply(job, Assignment(job.question, debate.positions, self.agent), revise)
+        await self._post(job, "votes", {"answerOf": self.agent, "round": job.round})
 
     async def _reply(self, job: Job, question: Assignment, send: Callable[[Body], Awaitable[None]]) -> None:
         """Sends the function's reply, or a pass once the function has failed too often."""

@@ -34,6 +34,11 @@ class AsyncWorker:
     def is_running(self) -> bool:
         return not self._task.done()
 
+    @property
+    def agent_id(self) -> str | None:
+        """The ID of its agent, or `None` until it has reached a node."""
+        return self._serving.agent or None
+
     def stop(self) -> None:
         """Has the worker finish the calls in progress and end. It returns at once, and any thread may call it."""
         # A closed loop has no worker left.
@@ -108,6 +113,11 @@ class Worker:
     @property
     def is_running(self) -> bool:
         return self._worker.is_running
+
+    @property
+    def agent_id(self) -> str | None:
+        """The ID of its agent, or `None` until it has reached a node."""
+        return self._worker.agent_id
 
     def stop(self) -> None:
         """Has the worker finish the calls in progress and end. It returns at once, and any thread may call it."""

@@ -1,0 +1,352 @@
+"""The labelling of a table. The swarm holds all progress: a question's metadata names its row and attempt, and its
+idempotency key derives from them, so no row is asked twice. The `label` command derives the same keys."""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import logging
+import re
+import secrets
+import time
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Literal, NamedTuple
+from uuid import UUID
+
+from ._errors import SwarmOracleError, refusal
+from ._failover import LOG as PACKAGE_LOG
+from ._model import Model
+from ._serving import Fallback
+from ._steps import Request, Steps
+from ._table import RowFault, Table
+from ._values import plain, text_of
+from ._workers import AsyncWorker, Worker
+
+Fields = dict[str, Any]
+Respondent = str | Model | Worker | AsyncWorker
+AnswerType = Literal["boolean", "integer", "decimal", "date", "short", "exact"]
+Progress = Callable[[int], object]
+
+AGENTS_MAX = 16
+"""The agents whose values a list of questions shows."""
+CONCURRENCY_MAX = 10_000
+TEXT_MAX = 32_000
+BATCH_MAX = 100
+BATCH_BYTES_MAX = 768 << 10
+ASKS_MAX = 2
+"""The questions that one run asks for a row."""
+MISSED_MAX = 10
+"""The questions that an agent may let expire, without answering one, before the run stops."""
+SILENCE_SECONDS = 15.0
+FIRST_PAUSE = 0.02
+LONGEST_PAUSE = 0.5
+
+LOG = PACKAGE_LOG.getChild("label")
+LOG.addHandler(Fallback(logging.WARNING))
+
+
+class Attempt(NamedTuple):
+    """One question for a row. Of two, the greater one counts: the reviewed one, or else the later."""
+
+    is_reviewed: bool = False
+    number: int = 0
+    id: str = ""
+    """Empty until it is asked."""
+
+
+@dataclass
+class OpenRow:
+    index: int
+    text: str
+    key: str
+    attempt: Attempt
+    ask_count: int = 0
+    answered_by: set[str] = field(default_factory=set)
+
+    def start_next_attempt(self) -> None:
+        self.attempt = Attempt(number=self.attempt.number + 1)
+        self.answered_by = set()
+
+
+@dataclass
+class Agent:
+    """A respondent and its signs of life."""
+
+    id: str
+    name: str
+    active_at: float = field(default_factory=time.monotonic)
+    is_reported: bool = False
+    missed_count: int = 0
+
+    def record_answer(self) -> None:
+        self.active_at = time.monotonic()
+        self.is_reported = False
+        self.missed_count = 0
+
+    def check(self, owed_count: int) -> None:
+        """Logs a silence, and raises once many questions have expired."""
+        if self.missed_count >= MISSED_MAX:
+            raise SwarmOracleError(f"{self.name} is not answering; start it, and call label again to resume")
+        if owed_count == 0:
+            self.active_at = time.monotonic()
+        silence = time.monotonic() - self.active_at
+        if silence >= SILENCE_SECONDS and not self.is_reported:
+            self.is_reported = True
+            LOG.warning("%s is not answering: %d rows have waited %d s", self.name, owed_count, silence)
+
+
+class Labelling:
+    """One pass over a table, with a bounded number of open questions."""
+
+    def __init__(
+        self, table: Table, respondents: Iterable[Respondent], choices: Iterable[Any] | None, type: AnswerType | None,
+        tag: str, concurrency: int, seconds: float, progress: Progress | None,
+    ) -> None:
+        if isinstance(respondents, str) or isinstance(choices, str):
+            raise TypeError("respondents and choices must be lists, not strings")
+        self._names = [_name_of(respondent) for respondent in respondents]
+        if not 1 <= len(self._names) <= AGENTS_MAX:
+            raise ValueError(f"respondents must list 1 to {AGENTS_MAX} agents, not {len(self._names)}")
+        if not 1 <= concurrency <= CONCURRENCY_MAX:
+            raise ValueError(f"concurrency must be from 1 to {CONCURRENCY_MAX}, not {concurrency!r}")
+        self._table = table
+        self._unread = enumerate(table)
+        # The caller's choices, by the text in which the node returns them.
+        self._choices: dict[str | None, Any] = {}
+        if choices is not None:
+            self._choices = {text_of(plain(one)).strip(): one for one in choices}
+        self._tag = tag.strip()
+        self._concurrency = concurrency
+        self._seconds = seconds
+        self._progress = progress
+        # The fields that all questions share and that define an answer.
+        self._terms: Fields = {} if choices is None else {"choices": list(self._choices)}
+        if type is not None:
+            self._terms["type"] = type
+        self._agents: list[Agent] = []
+        self._earlier: dict[str, Attempt] = {}
+        self._occurrences: Counter[bytes] = Counter()
+        self._open: dict[int, OpenRow] = {}
+        # The new cells of each row that was read; empty unless it is labelled.
+        self._cells: list[tuple[Any, ...]] = []
+        self._pause = 0.0
+
+    def run(self) -> Steps[Any]:
+        """Returns the table with the added columns."""
+        yield from self._find_agents()
+        yield from self._find_earlier_attempts()
+        pause, done_count = FIRST_PAUSE, 0
+        self._read()
+        while self._open:
+            yield from self._ask()
+            yield from self._poll()
+            for agent in self._agents:
+                agent.check(sum(agent.id not in row.answered_by for row in self._open.values() if row.attempt.id))
+            self._read()
+            if len(self._cells) - len(self._open) == done_count:
+                self._pause = pause
+                pause = min(2 * pause, LONGEST_PAUSE)
+                continue
+            pause, done_count = FIRST_PAUSE, len(self._cells) - len(self._open)
+            if self._progress is not None:
+                self._progress(done_count)
+        if self._cells and not any(self._cells):
+            raise ValueError("every row was skipped; the logger swarmoracle.label has the reasons")
+        names = [agent.name for agent in self._agents]
+        titles = ["answer", "leading", "agreement", "disputed", "reviewed", *names, "question_id"]
+        return self._table.with_columns(titles, [cells or (None,) * len(titles) for cells in self._cells])
+
+    def _call(
+        self, method: str, path: str, query: Mapping[str, Any] | None = None, body: Fields | None = None
+    ) -> Steps[Fields]:
+        """Sends a request after the pause that is due, and waits out a rate limit."""
+        key = None if body is None else secrets.token_hex(16)
+        while True:
+            request = Request(method, path, query, body, key, self._pause)
+            self._pause = 0.0
+            try:
+                reply: Fields = yield request
+                return reply
+            except SwarmOracleError as error:
+                if error.status != 429:
+                    raise
+                self._pause = error.retry_after or LONGEST_PAUSE
+
+    def _list(self, name: str, query: Fields, receive: Callable[[Fields], object]) -> Steps[None]:
+        query = query | {"limit": BATCH_MAX}
+        while True:
+            page = yield from self._call("GET", f"/v1/{name}", query)
+            for item in page[name]:
+                receive(item)
+            if page.get("next") is None:
+                return
+            query = query | {"cursor": page["next"]}
+
+    def _find_agents(self) -> Steps[None]:
+        candidates: dict[str, list[Agent]] = {name: [] for name in self._names}
+
+        def consider(agent: Fields) -> None:
+            for name, found in candidates.items():
+                is_id = len(name) >= 8 and agent["id"].startswith(name.lower())
+                if is_id or agent["name"] == name:
+                    found.append(Agent(agent["id"], agent["name"]))
+
+        yield from self._list("agents", {}, consider)
+        for name, found in candidates.items():
+            if not found:
+                raise ValueError(f"no agent is named {name}; register it first")
+            if len(found) > 1:
+                ids = ", ".join(agent.id for agent in found[:5])
+                raise ValueError(f"{len(found)} agents are named {name}; give one of their IDs: {ids}")
+            self._agents += found
+        respondents = sorted({agent.id for agent in self._agents})
+        if len(respondents) < len(self._names):
+            raise ValueError("respondents names an agent twice")
+        # One pass must not leave the others without a leading answer.
+        self._terms |= {"respondents": respondents, "minimumAnswers": len(respondents) // 2 + 1, "tags": [self._tag]}
+
+    def _find_earlier_attempts(self) -> Steps[None]:
+        asker = (yield from self._call("GET", "/v1/agents/me"))["id"]
+
+        def remember(question: Fields) -> None:
+            match question.get("metadata"):
+                case {"row": str(row), "attempt": int(number)} if question["asker"] == asker:
+                    attempt = Attempt(question.get("resolution") is not None, number, question["id"])
+                    self._earlier[row] = max(attempt, self._earlier.get(row, attempt))
+
+        yield from self._list("questions", {"asker": asker, "tag": self._tag}, remember)
+
+    def _read(self) -> None:
+        terms = json.dumps(self._terms, ensure_ascii=False, separators=(",", ":")).encode()
+        while len(self._open) < self._concurrency and (entry := next(self._unread, None)):
+            index, row = entry
+            self._cells.append(())
+            try:
+                text = self._table.question(row)
+                content = _hash(terms + _encoded(text))
+            except RowFault as fault:
+                LOG.warning("row %d is skipped: %s", index, fault)
+                continue
+            # Equal rows are different questions.
+            self._occurrences[content] += 1
+            key = str(UUID(bytes=_hash(content + str(self._occurrences[content]).encode())))
+            self._open[index] = OpenRow(index, text, key, self._earlier.pop(key, Attempt()))
+
+    def _batches(self) -> Iterator[list[tuple[OpenRow, Fields]]]:
+        """Groups the rows that have no question, with their requests."""
+        batch: list[tuple[OpenRow, Fields]] = []
+        byte_count = 0
+        for row in [row for row in self._open.values() if not row.attempt.id]:
+            item = self._terms | {
+                "text": row.text, "deadlineSeconds": self._seconds, "key": f"label-{row.key}-{row.attempt.number}",
+                "metadata": {"row": row.key, "attempt": row.attempt.number},
+            }
+            size = len(json.dumps(plain(item)))
+            if batch and (len(batch) == BATCH_MAX or byte_count + size > BATCH_BYTES_MAX):
+                yield batch
+                batch, byte_count = [], 0
+            batch.append((row, item))
+            byte_count += size
+        if batch:
+            yield batch
+
+    def _ask(self) -> Steps[None]:
+        for batch in self._batches():
+            # With a quorum, the loss of this node loses no question.
+            body = {"questions": [item for _, item in batch]}
+            reply = yield from self._call("POST", "/v1/questions/batch", {"consistency": "quorum"}, body)
+            for (row, _), result in zip(batch, reply["results"], strict=True):
+                if result["status"] == "refused":
+                    self._handle_refusal(row, result["problem"])
+                else:
+                    row.attempt = row.attempt._replace(id=result["id"])
+                    row.ask_count += 1
+
+    def _handle_refusal(self, row: OpenRow, problem: Fields) -> None:
+        """Leaves the row to the next round, skips it, or raises an error that all rows would get."""
+        error = refusal(problem["status"], None, json.dumps(problem).encode(), "the node")
+        reason = re.sub(r"^questions\[\d+\]\.", "", problem["detail"])
+        if error.kind == "question-expired":
+            row.start_next_attempt()
+        elif re.match(r"text\b", reason):
+            LOG.warning("row %d is skipped: %s", row.index, reason)
+            del self._open[row.index]
+        elif error.status != 429:
+            raise error
+
+    def _poll(self) -> Steps[None]:
+        asked = [row for row in self._open.values() if row.attempt.id]
+        questions: dict[str, Fields] = {}
+        for start in range(0, len(asked), BATCH_MAX):
+            rows = asked[start : start + BATCH_MAX]
+            query = {"include": "outcomes", "ids": [row.attempt.id for row in rows]}
+            yield from self._list("questions", query, lambda question: questions.setdefault(question["id"], question))
+            for row in rows:
+                if question := questions.pop(row.attempt.id, None):
+                    self._advance(row, question)
+                else:
+                    yield from self._recover(row)
+
+    def _recover(self, row: OpenRow) -> Steps[None]:
+        """Has a row asked again whose question was erased, has expired, or was lost in a restore."""
+        try:
+            yield from self._call("GET", f"/v1/questions/{row.attempt.id}")
+        except SwarmOracleError as error:
+            if error.status == 410:
+                row.start_next_attempt()
+            elif error.status == 404:
+                row.attempt = row.attempt._replace(id="")
+            else:
+                raise
+
+    def _advance(self, row: OpenRow, question: Fields) -> None:
+        values = {one["agent"]: one.get("value") for one in question["outcome"]["values"]}
+        for agent in self._agents:
+            if agent.id in values and agent.id not in row.answered_by:
+                row.answered_by.add(agent.id)
+                agent.record_answer()
+        if not question.get("settled"):
+            return
+        is_reviewed = question.get("resolution") is not None
+        missing = [] if is_reviewed else [agent for agent in self._agents if agent.id not in values]
+        if row.ask_count > 0:
+            for agent in missing:
+                agent.missed_count += 1
+        if missing and row.ask_count < ASKS_MAX:
+            row.start_next_attempt()
+            return
+        if missing:
+            LOG.warning("row %d has no answer from %s", row.index, ", ".join(agent.name for agent in missing))
+        outcome, count = question["outcome"], len(self._agents)
+        texts = outcome.get("answer"), outcome.get("leading"), *(values.get(agent.id) for agent in self._agents)
+        answer, leading, *own = (self._choices.get(text, text) for text in texts)
+        # Halves round up, as in the command.
+        agreement = (200 * outcome["agreeing"] + count) // (2 * count) / 100
+        is_disputed = outcome["agreeing"] < count
+        self._cells[row.index] = answer, leading, agreement, is_disputed, is_reviewed, *own, row.attempt.id
+        del self._open[row.index]
+
+
+def _name_of(respondent: Respondent) -> str:
+    """Returns an agent's name or ID."""
+    if isinstance(respondent, Worker | AsyncWorker):
+        if respondent.agent_id is None:
+            raise ValueError("a worker among the respondents has not reached a node yet")
+        return respondent.agent_id
+    return str(respondent.raw["id"] if isinstance(respondent, Model) else respondent)
+
+
+def _encoded(text: str) -> bytes:
+    # A node would refuse the whole batch for these faults.
+    if len(text.strip()) > TEXT_MAX:
+        raise RowFault(f"its question has {len(text)} characters, and the limit is {TEXT_MAX}")
+    try:
+        return text.encode()
+    except UnicodeEncodeError:
+        raise RowFault("its question is not valid Unicode") from None
+
+
+def _hash(data: bytes) -> bytes:
+    return hashlib.blake2b(data, digest_size=32, person=b"so.idem.v1").digest()[:16]
