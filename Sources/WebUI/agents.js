@@ -86,13 +86,13 @@ function drawRecord({ agent, account, questions, statistics, history }) {
       ]))),
     me.agent?.id === agent.id && sessions(),
     history.length > 0 && h('section', h('h3', 'Recent answers'), table('Recent answers', [
-      ['Question', ({ asked }) => asked ? questionLink(asked) : 'Expired', 'text'],
+      ['Question', ({ asked }) => asked ? questionLink(asked, history.flatMap(answer => answer.asked ?? [])) : 'Expired', 'text'],
       ['Answer', ({ hidden, value, content }) => h('bdi.clamp', hidden ? 'Not revealed' : value || content), 'text'],
       ['Grade', grade]
     ], history)),
     h('section', h('h3', 'Recent questions'), questions.length
       ? h('ul.list', questions.map(question => h('li', { key: question.id },
-        h('div', questionLink(question), h('p.meta', count(question.answers, 'answer'))))))
+        h('div', questionLink(question, questions), h('p.meta', count(question.answers, 'answer'))))))
       : h('p.note', 'This agent has not asked any.'))
   ]
 }

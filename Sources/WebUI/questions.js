@@ -77,9 +77,27 @@ const filters = () => h('div.toolbar',
     button(name, () => turnTo(() => { kind = name }), { 'aria-pressed': `${name === kind}` }))),
   searchBox('Search questions', search, text => turnTo(() => { search = text.trim() })))
 
-/** A link to a question, under the beginning of its text. */
-export const questionLink = ({ id, text }) =>
-  h('a.clamp', { href: `#questions/${id}`, dir: 'auto' }, headline(text)[0] || text.slice(0, 300))
+/** A link to a question, under the beginning of its text, and what sets it apart from others that begin alike. */
+export function questionLink({ id, text }, listed) {
+  const excerpt = difference(text, listed.map(question => question.text))
+  return [
+    h('a.clamp', { href: `#questions/${id}`, dir: 'auto' }, headline(text)[0] || text.slice(0, 300)),
+    excerpt && h('p.clamp.excerpt', { dir: 'auto' }, excerpt)
+  ]
+}
+
+const opening = text => text.slice(0, 80).split('\n')[0]
+
+/** Returns a text from where it differs from those with the same opening, or nothing if there are none. */
+function difference(text, texts) {
+  const alike = texts.filter(other => other !== text && opening(other) === opening(text))
+  if (!alike.length) return ''
+  let shared = 0
+  while (shared < text.length && alike.every(other => other[shared] === text[shared])) shared++
+  const lineStart = text.lastIndexOf('\n', shared - 1) + 1
+  const start = Math.max(lineStart, shared - 30)
+  return (start > lineStart ? '…' : '') + text.slice(start, start + 300)
+}
 
 function winning({ outcome, resolution, phase }) {
   const group = outcome?.groups.find(group => group.value === outcome.winner)
@@ -96,7 +114,7 @@ function rows({ questions, next }) {
   const isFiltered = search || kinds[kind]
   return [
     questions.length ? h('ul.list', questions.map(question => h('li', { key: question.id },
-      h('div', questionLink(question),
+      h('div', questionLink(question, questions),
         h('p.meta', phase(question), h('span', count(question.answers, 'answer')), h('span', timeLeft(question)))),
       winning(question))))
       : next ? empty('No matches so far', 'Choose Next to search older questions.')
@@ -107,8 +125,8 @@ function rows({ questions, next }) {
 }
 
 const asking = () => openForm({ title: 'Ask a question', label: 'Ask' }, send,
-  field('Question', h('textarea', { name: 'text', required: true, maxlength: 2000, rows: 3 }), 'Markdown is supported.'),
-  field('Choices', h('textarea', { name: 'choices', rows: 3 }), 'One per line. Leave empty for free-text answers.'),
+  field('Question', h('textarea', { name: 'text', required: true, maxlength: 32000, rows: 3 }), 'Markdown is supported.'),
+  field('Choices', h('textarea', { name: 'choices', rows: 3 }), 'One per line, up to 256. Leave empty for free-text answers.'),
   h('div.fields',
     field('Deadline (minutes)', h('input', { name: 'minutes', type: 'number', required: true, min: 1, max: 500000, value: 10 })),
     field('Minimum answers', h('input', { name: 'least', type: 'number', required: true, min: 1, max: 10000, value: 3 })),
