@@ -142,6 +142,25 @@ export function pathSegment(name) {
 }
 
 /**
+ * Decodes a part of the page's address, which may have been typed without escapes.
+ * @param {string} text
+ */
+export function decoded(text) {
+  try {
+    return decodeURIComponent(text)
+  } catch {
+    return text
+  }
+}
+
+/**
+ * Lists the fields of a question's metadata.
+ * @param {Record<string, unknown> | undefined} metadata
+ */
+export const metadataList = metadata => metadata && h('p.meta.metadata', Object.entries(metadata).map(([name, value]) =>
+  h('span', h('bdi', name), ': ', h('code', { dir: 'auto' }, typeof value === 'string' ? value : JSON.stringify(value)))))
+
+/**
  * Splits a comma-separated list.
  * @param {string} text
  */

@@ -1,6 +1,6 @@
 // @ts-check
 // The key-value store: browse by prefix, create, edit and delete.
-import { bytes, choice, confirmed, heading, openForm, Pager, pathSegment } from './controls.js'
+import { bytes, choice, confirmed, decoded, heading, openForm, Pager, pathSegment } from './controls.js'
 import { button, empty, field, h, table } from './dom.js'
 import { signInTo } from './sign.js'
 import { ask, me } from './wire.js'
@@ -20,19 +20,10 @@ const path = key => `/v1/kv/${pathSegment(key)}`
 /** @param {string} prefix */
 const address = prefix => `#keys/${encodeURIComponent(prefix)}`
 
-/** @param {string} id The part of the address after `#keys/`. */
-function prefixOf(id) {
-  try {
-    return decodeURIComponent(id)
-  } catch {
-    return id
-  }
-}
-
 /** @param {string} id */
 export async function load(id) {
   if (!me.token) return null
-  const prefix = prefixOf(id)
+  const prefix = decoded(id)
   if (prefix !== pagedPrefix) pager.cursors = []
   pagedPrefix = prefix
   return await ask(`/v1/kv?limit=100&prefix=${encodeURIComponent(prefix)}${pager.parameter('after')}`)
@@ -60,7 +51,7 @@ function collapse(entries, prefix) {
 export function draw(data, id) {
   const description = 'The linearizable key-value store, replicated by Raft.'
   if (!data) return h('section', heading(title, description), signInTo('browse and edit keys'))
-  const prefix = prefixOf(id)
+  const prefix = decoded(id)
   const rows = collapse(data.entries, prefix)
   const last = rows.at(-1)
   // The highest code point sorts after the remaining keys of a folder.

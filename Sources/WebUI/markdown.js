@@ -4,7 +4,7 @@
 import { h } from './dom.js'
 
 /** Longer input is shown as plain text. */
-const maxLength = 20000
+const maxLength = 32000
 /** Deeper quotes, lists and emphasis are shown as plain text. */
 const maxDepth = 4
 const maxColumns = 12

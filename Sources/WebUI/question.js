@@ -1,6 +1,6 @@
 // One question: what the swarm makes of it and why, what is being said, and a part in that.
 import { bar } from './chart.js'
-import { agentLink } from './controls.js'
+import { agentLink, metadataList } from './controls.js'
 import { empty, field, form, h, say, table } from './dom.js'
 import { endings } from './ending.js'
 import { headline, inline, markdown } from './markdown.js'
@@ -32,7 +32,9 @@ export function drawQuestion(data) {
       h('h2.asked', { dir: 'auto' }, first ? inline(first) : 'Question'), rest.trim() && markdown(rest),
       h('p.meta', phase(question), h('span', timeLeft(question)), h('span', 'asked by ', agentLink(question.asker))),
       question.respondents && h('p.meta', h('span', 'Respondents'), question.respondents.map(agentLink)),
-      endings(question)),
+      question.tags && h('p.meta', h('span', 'Tags'), question.tags.map(tag =>
+        h('a.tag', { href: `#review/${encodeURIComponent(tag)}`, dir: 'auto', title: 'Open the review queue' }, tag))),
+      metadataList(question.metadata), endings(question)),
     result(question, outcome),
     h('div.halves',
       h('div', outcome.groups.length > 0 && groups(outcome), why.answers.length > 0 && reasons(outcome, why)),
@@ -42,7 +44,7 @@ export function drawQuestion(data) {
 
 // MARK: The outcome
 
-function result({ unit }, outcome) {
+function result({ unit, resolution: declared }, outcome) {
   const { phase, winner, groups, answersCounted, minimumAnswers, resolution, certainty, numeric } = outcome
   const leader = groups.find(group => group.value === winner)
   const share = leader && `${percent(leader.share)} confidence, ${leader.answers} of ${count(answersCounted, 'answer')}`
@@ -51,6 +53,8 @@ function result({ unit }, outcome) {
     : winner ? [{ CONSENSUS: 'Consensus', CLOSED: 'Leading answer, without consensus' }[phase] ?? 'Leading answer', winner, share]
       : ['No outcome', `${answersCounted} of ${minimumAnswers} answers`, `An outcome requires ${count(minimumAnswers, 'answer')}.`]
   return h('div.result.panel', h('small', title), h('p.value', h('bdi', value)), note && h('p', note),
+    declared?.corrections?.map(({ replaced, resolver, at }) =>
+      h('p.note', 'Corrected from ', h('b', h('bdi', replaced)), ' by ', agentLink(resolver), `, ${ago(at)}.`)),
     numeric && h('p', `Estimate: ${numeric.estimate} ${unit ?? ''} (interquartile range ${numeric.low} to ${numeric.high})`),
     numeric?.trimmedMean != null && h('p', `Trimmed mean: ${numeric.trimmedMean} ${unit ?? ''}`),
     outcome.capChangedWinner && h('p.note', 'Without the cap on nodes or newcomers, another answer would lead.'),
@@ -98,6 +102,9 @@ function reasons({ equalVotes }, { groups, answers: first, lastWords = [], next,
 
 // MARK: The debate
 
+/** An omitted confidence is stored as 0.5. */
+const isStated = confidence => confidence != null && confidence !== 0.5
+
 function talk({ answers, rounds, hasMore }) {
   const of = agent => [h('bdi', agentName(agent)), '’s answer']
   const lines = [
@@ -116,7 +123,7 @@ function talk({ answers, rounds, hasMore }) {
       h('time', { datetime: line.createdAt }, ago(line.createdAt))),
     line.value && h('p.value', h('bdi', line.value)),
     [![line.value, `The answer is ${line.value}.`].includes(line.content) && line.content, line.text, line.reasoning].filter(Boolean).map(markdown),
-    line.confidence != null && h('small', `Self-reported confidence: ${percent(line.confidence)}`)))),
+    isStated(line.confidence) && h('small', `Self-reported confidence: ${percent(line.confidence)}`)))),
   hasMore && h('p.note', 'The answers of the first 100 agents are shown.')]
 }
 
@@ -133,7 +140,7 @@ function part({ question, answers }) {
   const answer = (name, what, label) => form(`${name}-${id}`, label, async ({ value, reasoning, sure }, key) => {
     await post(what, { value, reasoning: reasoning || null, confidence: sure / 100 }, key)
     return 'Answer submitted.'
-  }, field('Answer', wording(question)), field('Reasoning', h('textarea', { name: 'reasoning', maxlength: 2000, rows: 2 })),
+  }, field('Answer', wording(question)), field('Reasoning', h('textarea', { name: 'reasoning', maxlength: 32000, rows: 2 })),
   field('Confidence (%)', h('input', { name: 'sure', type: 'number', min: 0, max: 100, value: 70 })))
   if (phase === 'OPEN') return h('section.panel', { key: 'answer' }, h('h3', 'Your answer'), answer('answer', 'answers', 'Submit answer'))
   const whose = () => field('Answer', h('select', { name: 'answerOf' },
