@@ -13,6 +13,7 @@ import * as members from './members.js'
 import * as memory from './memory.js'
 import * as panels from './panels.js'
 import * as questions from './questions.js'
+import * as review from './review.js'
 import { checkToken, drawSign, signIn, signInTo, signOut } from './sign.js'
 import { ago, count, isLockedOut, look, nodeName, spare, swarm, verdict } from './swarm.js'
 import * as swarms from './swarms.js'
@@ -21,7 +22,7 @@ import { follow, listen, me, scope, Trouble, wire } from './wire.js'
 
 const menu = {
   Cluster: { cluster, swarms, members, ledger, backups, drills },
-  Swarm: { panels, questions, agents, memory },
+  Swarm: { panels, questions, review, agents, memory },
   Coordination: { keys, locks },
   Integration: { webhooks, docs }
 }
@@ -180,9 +181,11 @@ document.addEventListener('reload', () => {
 })
 go()
 checkToken()
-listen(room => {
+listen((room, events, hasGap) => {
   if (room === 'ledger' || room === 'cluster') lookout.news()
-  if (open.rooms.includes(room)) open.keeper.news()
+  if (!open.rooms.includes(room)) return
+  open.view.receive?.(events, hasGap)
+  open.keeper.news()
 })
 const turn = () => {
   lookout.turn()

@@ -76,7 +76,7 @@ let tries = 0
 let retry
 let count = 0
 
-/** Opens the socket; `listener(room, events)` hears of news, and without events that there may be some. */
+/** Opens the socket; `listener(room, events, hasGap)` gets a room's events, and whether earlier ones may be missing. */
 export function listen(listener) {
   hear = listener
   connect()
@@ -130,10 +130,11 @@ function connect() {
 
 function take({ type, room, cursor, events = [] }) {
   if (!rooms.has(room)) return
+  const hasGap = type === 'reset' || (type === 'joined' && !rooms.get(room))
   if (cursor) rooms.set(room, cursor)
   if (type === 'joined') {
     wire.isLive = true
     tries = 0
   }
-  if (events.length || type !== 'batch_update') hear(room, events)
+  if (events.length || type !== 'batch_update') hear(room, events, hasGap)
 }

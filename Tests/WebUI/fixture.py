@@ -90,6 +90,28 @@ class Cluster:
             self.call("POST", f"/v1/questions/{question}/answers", body, token)
         return question
 
+    def ask_rows(self, tag, rows, **fields):
+        """Asks the first three agents about each row, a pair of its fields and their answers. Returns the IDs."""
+        tokens = self.agents[:3]
+        agents = [self.get("/v1/agents/me", token)["id"] for token in tokens]
+        shared = {"tags": [tag], "respondents": agents, "minimumAnswers": 2, **fields}
+        body = {"questions": [shared | own for own, _ in rows]}
+        questions = [result["id"] for result in self.call("POST", "/v1/questions/batch", body, self.asker)["results"]]
+        for index, (agent, token) in enumerate(zip(agents, tokens, strict=True)):
+            answers = [
+                {"question": question, "value": values[index]}
+                for question, (_, values) in zip(questions, rows, strict=True) if index < len(values)
+            ]
+            if answers:
+                self.call("POST", f"/v1/agents/{agent}/answers/batch?consistency=final", {"answers": answers}, token)
+        return questions
+
+    def resolve(self, question, value):
+        self.call("POST", f"/v1/questions/{question}/resolve", {"value": value}, self.asker)
+
+    def truth(self, question):
+        return (self.get(f"/v1/questions/{question}")["resolution"] or {}).get("value")
+
     def seed(self):
         self.asker = self.register("release-bot", "resolve")
         self.agents = [self.register(name) for name in ["reviewer", "planner", "planner", LONG_NAME]]

@@ -13,6 +13,8 @@ import sys
 import time
 from contextlib import contextmanager
 from pathlib import Path
+from statistics import mean
+from urllib.parse import quote
 
 from fixture import ARABIC, HOSTILE, LONG_NAME, Cluster
 from local_cluster import PROGRAM, eventually
@@ -20,7 +22,11 @@ from mock_models import Models, Panel
 from playwright.sync_api import expect, sync_playwright
 
 DESKTOP, PHONE = {"width": 1280, "height": 860}, {"width": 390, "height": 844}
-SMOKE_TESTS = {"test_questions", "test_untrusted_text", "test_sign_in", "test_ask_close_and_resolve"}
+SMOKE_TESTS = {
+    "test_questions", "test_untrusted_text", "test_sign_in", "test_ask_close_and_resolve", "test_estimator",
+    "test_review_keys",
+}
+TEAMS = ["billing", "shipping", "legal", *(f"team {number}" for number in range(253))]
 
 
 class Browser:
@@ -105,6 +111,29 @@ class Browser:
                 path = self.screenshots / f"{name}-{size['width']}-{scheme}.png"
                 self.page.screenshot(path=path, full_page=name != "api" and not self.dialog.count())
             assert not overflowing, f"{name} overflows at {size['width']} px: {overflowing}"
+
+
+class Review:
+    """The review queue of a tag."""
+
+    def __init__(self, ui, tag):
+        self.page, self.card = ui.page, ui.page.locator("#review-row")
+        ui.open(f"review/{quote(tag, safe='')}")
+
+    def shown(self):
+        """Waits until the queue accepts input, and returns the ID of its question."""
+        return self.page.wait_for_selector("#review-row[aria-busy=false]").get_attribute("data-question")
+
+    def press(self, *keys):
+        """Presses keys without a pause, and returns the ID of the question that is shown afterwards."""
+        self.shown()
+        for key in keys:
+            self.page.keyboard.press(key)
+        return self.shown()
+
+    def expect_counts(self, **counts):
+        for name, count in counts.items():
+            expect(self.page.locator(f"#review-{name}")).to_have_text(str(count))
 
 
 def test_questions(ui, cluster):
@@ -226,6 +255,10 @@ def test_ask_close_and_resolve(ui, cluster):
     ui.press("Resolve")
     ui.submit("Resolve", value="wait")
     expect(ui.main.locator(".result")).to_contain_text("Ground truthwaitThe swarm answered ship")
+    expect(ui.main.get_by_text("Self-reported confidence")).to_have_text(["Self-reported confidence: 70%"])
+    ui.press("Correct the ground truth")
+    ui.submit("Correct", value="ship")
+    expect(ui.main.locator(".result")).to_contain_text(re.compile("truthship.*Corrected from wait by release-bot"))
 
 
 def test_debate(ui, cluster):
@@ -421,6 +454,134 @@ def test_keyboard(ui, cluster):
     expect(remove).to_be_focused()
 
 
+def test_estimator(ui, cluster):
+    def estimate(*strata):
+        names = "rows", "reviewed", "correct", "sampled", "sampledCorrect"
+        found = ui.page.evaluate("async strata => (await import('/page/estimate.js')).estimate(strata)",
+                                 [dict(zip(names, stratum, strict=True)) for stratum in strata])
+        return found and [round(found[name], 4) for name in ("low", "value", "high")]
+
+    # 10 of 20 stand for 20 rows: the effective size is 10, and Wilson gives 0.5 ± 0.2634, or ± 5.268 rows.
+    # 100 of 100 stand for 1,000: the size is 90.91, and Wilson gives 0.95946 to 1, or 40.54 rows fewer.
+    # So 1,120 of 1,140 rows are correct, minus √(5.268² + 40.54²) = 40.88, plus 5.268.
+    assert estimate((40, 20, 10, 20, 10), (1100, 100, 100, 100, 100)) == [0.9466, 0.9825, 0.9871]
+    assert estimate((4, 4, 3, 4, 3), (0, 0, 0, 0, 0)) == [0.75] * 3
+    assert estimate((4, 4, 3, 4, 3), (100, 50, 50, 9, 9)) is None
+    assert estimate() is None
+
+
+def test_estimates_cover_the_truth(ui, cluster):
+    simulate = Path(__file__).with_name("simulated-reviews.js").read_text()
+    for job in [1000, 0.3, 0.6], [300, 0.02, 1]:
+        for name, runs in ui.page.evaluate(simulate, job).items():
+            coverage = mean(run["low"] <= run["truth"] <= run["high"] for run in runs)
+            bias = mean(run["value"] - run["truth"] for run in runs)
+            assert len(runs) > 150 and coverage >= 0.92 and abs(bias) < 0.015, (job, name, len(runs), coverage, bias)
+
+
+def test_review_keys(ui, cluster):
+    tag, text = "tickets/März 100%", f"Which team handles this?\n\n**Ticket** {HOSTILE}\nnumber "
+    rows = [({"text": f"{text}{number}", "metadata": {"line": number}}, ["billing", "billing", "shipping"])
+            for number in range(6)]
+    questions = sorted(cluster.ask_rows(tag, rows, choices=TEAMS), key=lambda question: question[-12:])
+    ui.sign_in(cluster.agents[0])
+    ui.open("questions")
+    expect(ui.main.locator(".excerpt")).to_have_text([f"number {number}" for number in reversed(range(6))])
+    ui.open(f"questions/{questions[0]}")
+    expect(ui.main.locator(".metadata")).to_contain_text("line: ")
+    ui.main.get_by_role("link", name=tag).click()
+    review = Review(ui, tag)
+    review.expect_counts(rows=6, waiting=0, disputed=6, reviewed=0, left=6)
+    expect(ui.main).to_contain_text("sign in as an agent with the resolve capability")
+    review.press("1", "Enter")
+
+    ui.sign_in(cluster.asker)
+    review.expect_counts(left=6)
+    assert review.shown() == questions[0]
+    assert review.card.locator(".verbatim").inner_text().startswith(text)
+    expect(review.card.locator(".options li")).to_contain_text([re.compile("billing.*reviewer"), "shippingplanner"])
+    ui.main.focus()
+    assert review.press("Control+2", "Alt+2", "Shift+Enter", "3") == questions[0]
+    # A second key press arrives just as the next row appears.
+    ui.main.evaluate("""(main, id) => new MutationObserver((_, observer) => {
+        if (!main.querySelector(`[data-question="${id}"]`)) return
+        observer.disconnect()
+        main.dispatchEvent(new KeyboardEvent('keydown', { key: '2', bubbles: true }))
+    }).observe(main, { childList: true, subtree: true })""", questions[1])
+    assert review.press("2") == questions[1]
+    ui.page.keyboard.down("Enter")
+    assert review.shown() == questions[2]
+    ui.page.keyboard.down("Enter")
+    ui.page.keyboard.up("Enter")
+    assert review.press("/", *"team 2", "5", "Backspace", "Backspace", "Enter") == questions[2]
+    assert review.press(*"25", "Enter") == questions[3]
+    assert review.press("s") == questions[4]
+    assert [cluster.truth(question) for question in questions] == ["shipping", "billing", "team 25", None, None, None]
+
+    ui.page.reload()
+    assert review.shown() == questions[3]
+    assert [review.press("u"), review.press("u")] == [questions[2], questions[1]]
+    expect(review.card).to_contain_text("decided as billing. That decision stands")
+    ui.capture("review")
+    assert review.press("/", *"leg", "Enter") == questions[3]
+    assert cluster.truth(questions[1]) == "legal"
+    review.expect_counts(reviewed=3, left=3)
+
+
+def test_review_failures(ui, cluster):
+    rows = [({"text": f"Which city is number {number}?"}, ["Paris", "Rome", "I don't know"]) for number in range(2)]
+    cluster.ask_rows("cities", rows)
+    review = Review(ui, "cities")
+    review.expect_counts(left=2)
+    first = review.shown()
+    with ui.failing_with("net::ERR_", "409"):
+        ui.page.route("**/resolve?*", lambda route: route.abort(), times=1)
+        assert review.press("/", *"Oslo", "Enter") == first
+        expect(review.card.get_by_role("alert")).to_contain_text("“Oslo” may not have been saved")
+        second = review.press("Enter")
+        assert cluster.truth(first) == "Oslo"
+        cluster.resolve(second, "Bern")
+        expect(review.card).to_contain_text("This row has just been decided")
+        review.card.locator("[data-value=Rome]").click()
+        expect(review.card.get_by_role("alert")).to_contain_text("“Rome” was not saved")
+    assert cluster.truth(second) == "Bern"
+    expect(review.card).to_contain_text("decided as Bern")
+    review.card.locator("[data-value=Rome]").click()
+    expect(review.card).to_contain_text("Nothing is left")
+    assert cluster.truth(second) == "Rome"
+
+
+def test_review_summary(ui, cluster):
+    def row(number, answers, attempt=0):
+        metadata = {"row": str(number), "attempt": attempt}
+        return {"text": f"Which team handles ticket {number}?", "metadata": metadata}, answers
+
+    ui.open("review")
+    ui.fill(ui.main, tag="summary")
+    ui.press("Open queue")
+    expect(ui.main).to_contain_text("No question has this tag")
+    rows = [row(110, []), row(111, []), row(110, ["billing", "legal", "legal"], attempt=1)]
+    rows += [row(number, ["billing"] * 3) for number in range(110)]
+    _, _, disputed, *unanimous = cluster.ask_rows("summary", rows, choices=TEAMS[:3])
+    review = Review(ui, "summary")
+    review.expect_counts(rows=112, waiting=1, disputed=1, sample=20, left=21)
+    ui.page.reload()
+    review.expect_counts(rows=112, left=21)
+    expect(ui.main).to_contain_text("Too little is reviewed")
+    # An error outside the sample must not raise the estimated error rate.
+    *sample, last = sorted(unanimous)[:20]
+    cluster.resolve(max(unanimous), "legal")
+    for question in *sample, disputed:
+        cluster.resolve(question, "legal" if question == sample[0] else "billing")
+    review.expect_counts(reviewed=21, left=1)
+    assert review.press("s") == last
+    assert review.press("Enter") is None
+    # 22 rows are reviewed, and 19 of 20 in the sample stand for the other 89.
+    expect(ui.page.locator("#review-estimate .value")).to_have_text(f"{(22 + 89 * 0.95) / 111:.1%}")
+    accuracies = [f"{(correct + 89 * 0.95) / 111:.1%}" for correct in (20, 19, 19)]
+    expect(ui.main.locator("#review-agents [data-label=Accuracy]")).to_have_text(accuracies)
+
+
 def test_swarms(ui, cluster):
     settings = {"name": "staging", "environment": "staging"}
     admin = cluster.call("POST", "/v1/swarms?timeout=30000", settings)["adminToken"]
@@ -541,9 +702,9 @@ def test_closed_reads(ui, cluster):
         expect(ui.main.locator(".list")).to_have_count(0)
         ui.capture("closed-reads")
         ui.sign_in(cluster.asker)
-        expect(ui.row("Which region")).to_be_visible()
+        expect(ui.main.locator(".list > li").first).to_be_visible()
     ui.page.reload()
-    expect(ui.row("Which region")).to_be_visible()
+    expect(ui.main.locator(".list > li").first).to_be_visible()
     expect(ui.page.locator("footer")).to_contain_text("Live updates")
 
 
@@ -551,7 +712,7 @@ def test_own_node_down(ui, cluster):
     with ui.failing_with("net::ERR_", "WebSocket"):
         cluster.run("kill", "1")
         expect(ui.page.locator("#lead")).to_contain_text("This node is not responding")
-        expect(ui.row("Which region")).to_be_visible()
+        expect(ui.main.locator(".list > li").first).to_be_visible()
         ui.page.goto("about:blank")
 
 

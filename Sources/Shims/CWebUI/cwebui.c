@@ -39,6 +39,12 @@ static const unsigned char drills_js[] = {
 static const unsigned char ending_js[] = {
 #embed "files/ending.js"
 };
+static const unsigned char estimate_js[] = {
+#embed "files/estimate.js"
+};
+static const unsigned char job_js[] = {
+#embed "files/job.js"
+};
 static const unsigned char keys_js[] = {
 #embed "files/keys.js"
 };
@@ -69,6 +75,12 @@ static const unsigned char question_js[] = {
 static const unsigned char questions_js[] = {
 #embed "files/questions.js"
 };
+static const unsigned char queue_js[] = {
+#embed "files/queue.js"
+};
+static const unsigned char review_js[] = {
+#embed "files/review.js"
+};
 static const unsigned char sign_js[] = {
 #embed "files/sign.js"
 };
@@ -77,6 +89,9 @@ static const unsigned char swarm_js[] = {
 };
 static const unsigned char swarms_js[] = {
 #embed "files/swarms.js"
+};
+static const unsigned char tally_js[] = {
+#embed "files/tally.js"
 };
 static const unsigned char topology_js[] = {
 #embed "files/topology.js"
@@ -103,6 +118,8 @@ static const cwebui_file files[] = {
     FILE_OF("dom.js", dom_js),
     FILE_OF("drills.js", drills_js),
     FILE_OF("ending.js", ending_js),
+    FILE_OF("estimate.js", estimate_js),
+    FILE_OF("job.js", job_js),
     FILE_OF("keys.js", keys_js),
     FILE_OF("ledger.js", ledger_js),
     FILE_OF("locks.js", locks_js),
@@ -113,9 +130,12 @@ static const cwebui_file files[] = {
     FILE_OF("metrics.js", metrics_js),
     FILE_OF("question.js", question_js),
     FILE_OF("questions.js", questions_js),
+    FILE_OF("queue.js", queue_js),
+    FILE_OF("review.js", review_js),
     FILE_OF("sign.js", sign_js),
     FILE_OF("swarm.js", swarm_js),
     FILE_OF("swarms.js", swarms_js),
+    FILE_OF("tally.js", tally_js),
     FILE_OF("topology.js", topology_js),
     FILE_OF("webhooks.js", webhooks_js),
     FILE_OF("wire.js", wire_js),
