@@ -334,8 +334,8 @@ extension LiveTables {
     questions[slot].evictAfter = nil
   }
 
-  /// Reloads the answers to an unresolved question, keeping those already present. Of debate
-  /// messages, only the texts are reloaded, because the ground truth is also compared with them.
+  /// Reloads the answers to a question, keeping those already present. Of debate messages, only the
+  /// texts are reloaded, because the ground truth is also compared with them.
   package mutating func reload(_ stored: StoredAnswers, to question: QuestionID) {
     precondition(!rowHash.isEnabled, "the row hash covers answers that are being reloaded")
     let question = index(of: question)
@@ -349,9 +349,13 @@ extension LiveTables {
       let answer = stored.list[position]
       let slot = questions[Int(question)].answers.search(agent)
       if slot.isFound { continue }
-      install(
-        AnswerEntry(answer, lanes.compact(answer.stamp)), by: agent, to: question, at: slot,
-        under: judgement)
+      let entry = AnswerEntry(answer, lanes.compact(answer.stamp))
+      install(entry, by: agent, to: question, at: slot, under: nil)
+      // Scores and statistics have kept its grade, and must not count it again.
+      let standing = standing(of: entry, by: agent, under: judgement)
+      let position = questions[Int(question)].answers.search(agent)
+      questions[Int(question)].answers[position].standing = standing
+      settle(by: agent, to: question, from: standing.subtracting(.counted), to: standing)
     }
   }
 }
