@@ -66,6 +66,13 @@ def python(page, expected, count=None):
     assert expected in run(sys.executable, "-c", source), (page, expected)
 
 
+def labelling():
+    [(_, table), (_, setup), *_] = blocks("docs/labelling.md")
+    pathlib.Path(directory, "tickets.csv").write_text(table)
+    run("bash", "-euc", setup.replace("swarmoracle cluster up --detach", ""))
+    python("docs/labelling.md", "2 shipping shipping False")
+
+
 def in_order(page, expected):
     runners = {"sh": ["bash", "-euo", "pipefail"], "python": [sys.executable]}
     runnable = [(language, body) for language, body in blocks(page) if language != "ini"]
@@ -80,6 +87,7 @@ try:
     python("docs/memory.md", "PostgreSQL 15", count=2)
     python("docs/clients.md", "Canberra", count=1)
     python("docs/export.md", "outcomes")
+    labelling()
     run("swarmoracle", "cluster", "down")
     in_order("docs/swarms.md", "Is the build ready?")
     run("sh", "-c", "swarmoracle cluster down && rm -r swarm")
