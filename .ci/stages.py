@@ -99,6 +99,8 @@ PHASES = [
         Stage("encryption", f"{SUITE} encryption"),
         Stage("refusals", f"{SUITE} refusals"),
         Stage("respondents", f"{SUITE} respondents"),
+        Stage("labelling", f"{SUITE} labelling", "{} Command.test_a_spreadsheet_is_labelled_reviewed_and_resumed"),
+        Stage("label-rows", f"{SUITE} label_rows"),
         Stage("write-path", f"{SUITE} write_path"),
         Stage("disks", f"{SUITE} disks"),
         Stage("containers", 'Tests/Hosts/containers.sh "$PROGRAM"'),

@@ -27,7 +27,7 @@ QUIET_SECONDS = 1
 
 # Not erased, so a search that does not find it has failed.
 KEPT = {"kept"}
-ASKED = {"text", "choice", "truth", "alias"}
+ASKED = {"text", "choice", "tag", "metadata", "replaced", "truth", "alias"}
 ANSWERED = {"value", "content", "reasoning", "critique", "revision", "vote"}
 PUBLIC = (
     {f"question{kind}" for kind in ASKED | ANSWERED}
@@ -170,12 +170,14 @@ class Markers(ErasureCase):
         kept, won, debated = (self.write("POST", "/questions", body)["id"] for body in bodies)
         self.webhook = self.hook([kept, won, debated])
         choices = {"text": marked("questiontext"), "choices": [marked("questionchoice"), "other"]}
-        chosen = self.write("POST", "/questions", choices)["id"]
+        labels = {"tags": ["qx7questiontag7"], "metadata": {"row": marked("questionmetadata")}}
+        chosen = self.write("POST", "/questions", choices | labels)["id"]
         self.write("POST", f"/questions/{chosen}/close")
         self.debate(kept, self.victim, "agent")
         self.debate(debated, self.members[2], "question")
         truth = {"value": marked("questiontruth"), "aliases": [marked("questionalias")]}
-        self.write("POST", f"/questions/{debated}/resolve", truth)
+        self.write("POST", f"/questions/{debated}/resolve", {"value": marked("questionreplaced")})
+        self.write("POST", f"/questions/{debated}/resolve", truth | {"replaces": marked("questionreplaced")})
         self.write("POST", f"/questions/{won}/answers", {"value": marked("agentwinner")}, self.victim)
         memory = {"text": marked("agentmemory"), "tags": ["qx7agenttag7"], "space": "common"}
         self.memory = self.write("POST", "/memories", memory, self.victim)["id"]

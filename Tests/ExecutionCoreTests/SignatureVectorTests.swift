@@ -58,7 +58,7 @@ struct SignatureVectorTests {
       if let task = vector.nonNull("task") { #expect(try content(task).context == context) }
       if case .panel(.define(let body)) = operation { panel = body }
       if case .panel(.consult) = operation { #expect(panel.context == context) }
-      if [32, 39, 43, 46, 47].contains(operation.header.tag) {
+      if [32, 39, 43, 46, 47, 97, 98].contains(operation.header.tag) {
         #expect(try (operation.subjectID() as QuestionID).bytes == (vector["fields"]?["id"]).bytes)
       }
       tags.insert(operation.header.tag)
@@ -153,6 +153,12 @@ struct SignatureVectorTests {
           "deadline": body.deadlineMilliseconds, "minimumAnswers": body.minimumAnswers,
           "choices": body.choices,
         ], body.form, body.terms)
+    case .resolve(let body):
+      return join(
+        [
+          "id": body.question.bytes, "value": body.value, "number": body.correction?.number,
+          "replaced": body.correction?.replaced,
+        ], body.form)
     case .answer(let body):
       return join(
         [
@@ -191,6 +197,7 @@ struct SignatureVectorTests {
         "respondents": part.respondents.map(\.bytes),
         "closeAfterAnswers": part.policy?.closeAfterAnswers,
         "forfeit": part.policy?.forfeitMillionths, "limitNewcomers": part.policy?.limitsNewcomers,
+        "tags": part.labels?.tagLines, "metadata": part.labels?.metadata,
       ]
     default: [:]
     }

@@ -17,7 +17,7 @@ struct SignedSwarm {
   static let agents = keys.map { AgentID(publicKey: $0.publicKey) }
   static let asker = agents[5]
   static let form = AnswerFormat(.short).lenient
-  static let signedTags = Set<UInt8>([1, 57, 93, 94, 95]).union(25...35).union(37...47)
+  static let signedTags = Set<UInt8>([1, 57, 93, 94, 95, 97, 98, 99]).union(25...35).union(37...47)
 
   var history: History
   /// Each envelope of `accept`, with the state before its block.
@@ -123,12 +123,14 @@ struct SignedSwarm {
   mutating func ask(
     _ mode: QuestionMode = .hybrid, rounds: UInt8 = 0, choices: [String] = [],
     policy: QuestionPolicy = QuestionPolicy(boundsWeights: true), respondents: [Int] = [],
-    text: String = "Which city is it?", kind: AnswerFormat.Kind = .short, by asker: Int = 5
+    text: String = "Which city is it?", kind: AnswerFormat.Kind = .short, by asker: Int = 5,
+    labels: QuestionLabels? = nil
   ) throws -> QuestionID {
     let form = choices.isEmpty ? AnswerFormat(kind).lenient : AnswerFormat(.choice)
     var body = QuestionPosting(terms: QuestionTerms(form, policy: policy))
     body.terms?.mode = mode
     body.terms?.rounds = rounds
+    body.terms?.labels = labels
     body.terms?.respondents = respondents.map { Self.agents[$0] }.sorted()
     (body.asker, body.text, body.choices) = (Self.agents[asker], text, choices)
     (body.deadlineMilliseconds, body.minimumAnswers) = (now + 5_000, 1)
@@ -153,6 +155,19 @@ struct SignedSwarm {
     .resolve(
       Resolution(
         question: question, resolver: Self.asker, form: Self.form, value: value, aliases: aliases))
+  }
+
+  /// Returns the next correction of a question's ground truth.
+  func correction(
+    _ question: QuestionID, to value: String, _ change: (inout Resolution) -> Void = { _ in }
+  ) throws -> SwarmOperation {
+    let truth = try #require(history.ledger.tables.question(question)?.resolution)
+    var body = Resolution(question: question, resolver: Self.asker, form: Self.form, value: value)
+    body.correction = .init(number: UInt8(truth.corrections.count + 1), replacing: truth.value)
+    body.correction?.declarer = truth.resolver
+    body.correction?.declaration = truth.stamp
+    change(&body)
+    return .resolve(body)
   }
 
   func panel(minimum: UInt8 = 1, _ change: (inout PanelDefinition) -> Void = { _ in })
@@ -236,6 +251,11 @@ extension SignedSwarm {
     )
     let addressed = try ask(respondents: [0])
     try accept(.answer(answer(addressed, by: 0, "Oslo")), truth(addressed, "Oslo"))
+    try accept(correction(addressed, to: "Rome"))
+    for respondents in [[], [0]] {
+      try finish(
+        ask(respondents: respondents, labels: QuestionLabels(tags: ["job"], metadata: "{}")))
+    }
   }
 
   private mutating func tourPanels() throws {

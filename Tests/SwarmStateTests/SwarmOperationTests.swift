@@ -81,13 +81,17 @@ import Wire
   }
 
   @Test func `the largest operation fits the size limit`() throws {
-    let choices = (0..<64).map { index in
-      String(repeating: "\u{1f600}", count: 196) + "\(1_000 + index)"
-    }
-    let longest = SwarmOperation.ask(
-      Samples.posting(
-        text: String(repeating: "\u{1f600}", count: 2_000), deadline: (1 << 48) - 1,
-        minimumAnswers: 10_000, choices: choices))
+    let wide = { (count: Int) in String(repeating: "\u{1f600}", count: count) }
+    var posting = Samples.posting(
+      text: wide(32_000), deadline: (1 << 48) - 1, minimumAnswers: 10_000,
+      choices: (0..<256).map { wide(49) + "\(1_000 + $0)" })
+    posting.terms = QuestionTerms(
+      AnswerFormat(.choice), policy: QuestionPolicy(boundsWeights: true))
+    posting.terms?.respondents = (0..<256).map { AgentID(high: 0, low: $0) }
+    posting.terms?.labels = QuestionLabels(
+      tags: (10..<26).map { wide(62) + "\($0)" }, metadata: String(repeating: "1", count: 2_048))
+    let longest = SwarmOperation.ask(posting)
+    #expect(OperationLimits.operationBytes + 256 <= BundleLimits.operationBytesMax)
     #expect(longest.validate() == nil)
     #expect(longest.encoded.count <= OperationLimits.operationBytes)
     #expect(try SwarmOperation(decoding: longest.encoded) == longest)

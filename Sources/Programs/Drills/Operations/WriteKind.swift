@@ -19,7 +19,7 @@ struct WriteKind: Sendable {
 
   static let all = [
     debate, agent, readOnlyAgent, replacedKey, suspension, question, closedQuestion,
-    commitRevealAnswer, respondents, respondentsDebate,
+    commitRevealAnswer, respondents, respondentsDebate, correctedRow,
     records, memory,
     memoryFacts, space,
     erasure,
