@@ -186,7 +186,8 @@ public final class SwarmClient {
     if isLease, let ttl = reply["ttlMilliseconds"]?.integer {
       leaseMilliseconds = min(leaseMilliseconds ?? .max, Int(ttl))
     }
-    let hasWinner = reply["winner"] != nil || reply["answer"] != nil
+    // A question's `answer` is a text, and may be a ground truth without any winner.
+    let hasWinner = reply["winner"] != nil || reply["answer"]?.object != nil
     let isConclusive = reply["conclusive"]?.bool ?? true
     if client.agentKey != nil, !allowsInconclusive, hasWinner, !isConclusive, method != "PUT" {
       throw Inconclusive(json: reply.compact)

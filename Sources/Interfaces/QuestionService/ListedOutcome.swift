@@ -48,9 +48,9 @@ private struct AgentValue: DescribedObject {
 }
 
 extension Property {
-  /// The field `answer` of an outcome.
+  /// The field `answer` of an outcome. Signing clients of release 0.9 would take null for a winner.
   static func answer(_ text: @escaping @Sendable (Root) -> String?) -> Property {
-    Property("answer", note: "The answer to use: the ground truth, else the consensus, or null.") {
+    Property(optional: "answer", note: "The answer to use: the ground truth, else the consensus.") {
       text($0)
     }
   }

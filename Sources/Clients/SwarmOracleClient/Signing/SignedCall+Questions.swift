@@ -76,6 +76,9 @@ extension SignedCall {
 
   /// Asks the questions of a batch one by one, since each needs its own proof.
   func askMany() throws -> JSONValue {
+    var last: JSONValue = [
+      "consistency": ["requested": "final", "reached": "final"], "position": "",
+    ]
     let results = try (body["questions"]?.array ?? []).enumerated().map {
       index, item -> JSONValue in
       let call = SignedCall(
@@ -85,6 +88,7 @@ extension SignedCall {
         retryPolicy: retryPolicy)
       do {
         let posted = try call.ask()
+        last = posted
         let status: JSONValue = posted.flag("replayed") ? "replayed" : "accepted"
         return .present(["index": .number(index), "status": status, "id": posted["id"]])
       } catch let refusal as APIRefusal where refusal.status < 500 {
@@ -98,7 +102,9 @@ extension SignedCall {
     let counts = ["accepted", "replayed", "refused"].map { status in
       JSONMember(key: status, value: .number(results.count { $0["status"]?.string == status }))
     }
-    return JSONValue.object(counts).merging(["results": .array(results)])
+    return JSONValue.object(counts).merging([
+      "results": .array(results), "consistency": last["consistency"], "position": last["position"],
+    ])
   }
 
   private func terms(of posting: QuestionPosting) throws -> QuestionTerms {

@@ -51,7 +51,8 @@ struct LabelQuestions {
     let asker = try client.get("/v1/agents/me").id(of: "the agent")
     let path = "/v1/questions?asker=\(asker)&tag=\(APIClient.escaped(tag))"
     try client.forEachPage(of: "questions", at: path) { page in
-      for question in page { remember(question) }
+      // A signing client has verified the asker, and not the node's filter.
+      for question in page where question["asker"]?.string == asker { remember(question) }
       return true
     }
   }
