@@ -60,7 +60,7 @@ struct AnswerRouteTests {
       ["content length"]
     ),
     (
-      TestClient.answer().replacing("Every atlas", with: String(repeating: "x", count: 2_000)),
+      TestClient.answer().replacing("Every atlas", with: String(repeating: "x", count: 32_000)),
       ["reasoning length"]
     ),
     (TestClient.answer(value: String(repeating: "v", count: 201)), ["value length"]),

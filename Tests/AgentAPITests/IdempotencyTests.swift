@@ -22,6 +22,7 @@ struct IdempotencyTests {
   /// Fields that mark a response as a replay, or that reflect current state.
   private static let varying: [String: Set<String>] = [
     "submitAnswers": ["status", "accepted"], "putRecord": ["context"], "deleteRecord": ["context"],
+    "postQuestions": ["status", "accepted"],
   ]
 
   /// The mutating routes, except swarm routes: they need real nodes, so `Tests/Clients/swarms.py`

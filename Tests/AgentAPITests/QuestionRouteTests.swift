@@ -73,7 +73,7 @@ struct QuestionRouteTests {
     (#"{"text":"What is it now?","minimumAnswers":"3"}"#, ["minimumAnswers type"]),
     (#"{"text":"What is it now?","choices":["one"]}"#, ["choices count"]),
     (#"{"text":"What is it now?","choices":["one",""]}"#, ["choices length"]),
-    (#"{"text":"What is it now?","choices":["one",1]}"#, ["choices type"]),
+    (#"{"text":"What is it now?","choices":["one",[1]]}"#, ["choices type"]),
     (#"{"text":"What is it now?","choices":["One","one."]}"#, ["choices invalid"]),
     (#"{"text":"What is it now?","deadlineSeconds":0}"#, ["deadlineSeconds range"]),
     (#"{"text":"What is it now?","deadlineSeconds":-5}"#, ["deadlineSeconds range"]),

@@ -39,8 +39,9 @@ struct SignedLedgerTests {
       $0.publicKey != genuine.publicKey
     }
     var (altered, damaged) = (genuine, genuine.encoded)
-    // The escrow, the commitment's stamp and the witness are not signed.
-    let signedCount = [35: 50, 37: 100, 41: 66][operation.header.tag] ?? genuine.operation.count
+    // The escrow, the witness and the stamps of a commitment or a first truth are not signed.
+    let signedCounts: [UInt8: Int] = [35: 50, 37: 100, 41: 66, 95: 66, 99: 48]
+    let signedCount = signedCounts[operation.header.tag] ?? genuine.operation.count
     repeat {
       altered = genuine
       altered.operation[random.next(below: signedCount)] ^= 1 << random.next(below: 8)

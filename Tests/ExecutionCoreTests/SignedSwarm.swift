@@ -152,9 +152,10 @@ struct SignedSwarm {
   }
 
   func truth(_ question: QuestionID, _ value: String, aliases: [String] = []) -> SwarmOperation {
-    .resolve(
+    let form = history.ledger.tables.question(question)?.terms?.form ?? Self.form
+    return .resolve(
       Resolution(
-        question: question, resolver: Self.asker, form: Self.form, value: value, aliases: aliases))
+        question: question, resolver: Self.asker, form: form, value: value, aliases: aliases))
   }
 
   /// Returns the next correction of a question's ground truth.

@@ -10,9 +10,13 @@ import Wire
   static let rows: [Row] = {
     var tables = LiveTables()
     var rows: [Row] = []
+    var generator = Xoshiro256(seed: 0, purpose: "samples")
+    let labelsAndCorrections = SwarmOperation.samples(using: &generator).filter {
+      [97, 99].contains($0.header.tag)
+    }
     let operations: [SwarmOperation] =
       [.register(Samples.registration(Samples.judge, name: "Judge", capabilities: .all))]
-      + Samples.all.filter { $0 != .ask(Samples.posting()) }
+      + Samples.all.filter { $0 != .ask(Samples.posting()) } + labelsAndCorrections
     for (index, operation) in operations.enumerated() {
       tables.apply(operation.encoded, at: Samples.stamp(UInt64(index) + 1), into: &rows)
     }

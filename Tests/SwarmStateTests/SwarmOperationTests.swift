@@ -253,11 +253,11 @@ import Wire
     ),
     (
       .ask(Samples.posting(choices: ["only"])),
-      OperationFault("choices", .wrongCount(minimum: 2, maximum: 64, actual: 1))
+      OperationFault("choices", .wrongCount(minimum: 2, maximum: 256, actual: 1))
     ),
     (
-      .ask(Samples.posting(choices: (0...64).map { "choice \($0)" })),
-      OperationFault("choices", .wrongCount(minimum: 2, maximum: 64, actual: 65))
+      .ask(Samples.posting(choices: (0...256).map { "choice \($0)" })),
+      OperationFault("choices", .wrongCount(minimum: 2, maximum: 256, actual: 257))
     ),
     (.ask(Samples.posting(choices: ["Yes", "no", " YES."])), OperationFault("choices", .repeated)),
     (

@@ -683,7 +683,7 @@ def test_panels(ui, cluster):
         expect(ui.main).not_to_contain_text("Canberra")
         known = panel.home / "known.csv"
         known.write_text(
-            "question,truth\n" + "".join(f"City {n}?,{'Canberra' if n % 5 else 'Sydney'}\n" for n in range(99))
+            "question,truth\n" + "".join(f"City {n}?,{'Canberra' if n % 5 else 'Sydney'}\n" for n in range(100))
         )
         panel.run("panel", "calibrate", known)
         ui.open("panels/swarm")

@@ -91,7 +91,8 @@ struct MCPTool: Sendable {
 
   /// Request fields that are constant for tool calls, or follow from the token or `waitSeconds`.
   private static let omittedFields: Set<String> = [
-    "agent", "consistency", "statementVersion", "timeout", "waitMilliseconds",
+    "agent", "consistency", "ids", "include", "metadata", "statementVersion", "tag", "tags",
+    "timeout", "waitMilliseconds",
   ]
   /// The path parameter that is always the caller.
   private static let caller = JSONMember(key: "agentId", value: "me")
@@ -113,8 +114,7 @@ struct MCPTool: Sendable {
     for route in routes {
       let endpoint = route.endpoint
       for field in endpoint.query.fields + (endpoint.body?.fields ?? [])
-      where !MCPTool.omittedFields.contains(field.name)
-        && exposedFields?.contains(field.name) ?? true
+      where exposedFields?.contains(field.name) ?? !MCPTool.omittedFields.contains(field.name)
         && !fields.contains(where: { $0.name == field.name })
       {
         // A field that one of several endpoints requires is absent in calls to the others.

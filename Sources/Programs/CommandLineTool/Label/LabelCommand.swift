@@ -50,7 +50,6 @@ enum LabelCommand {
     let agents = try agents(arguments, client)
     let titles = LabelRun.leadingTitles + agents.map(\.name) + LabelRun.trailingTitles
     let table = try LabelTable(path, columns: template.columns, adding: titles)
-    let stem = String(Files.name(of: path).split(separator: ".").first ?? "rows")
     let target = try target(arguments, of: path, isJSON: table.isJSON)
     let terms = JSONValue.present([
       "choices": choices.isEmpty ? nil : .strings(choices), "type": .text(arguments.value("type")),
@@ -58,9 +57,9 @@ enum LabelCommand {
       // One pass must not leave the others without a leading answer.
       "minimumAnswers": .number(agents.count / 2 + 1),
     ])
-    let tag =
-      arguments.value("tag") ?? String(stem.unicodeScalars.prefix(OperationLimits.tag.upperBound))
-    let questions = try LabelQuestions(tag: String(tag[...].trimmed), terms: terms, seconds: seconds, client)
+    let name = stem(of: Files.name(of: path)).unicodeScalars.prefix(OperationLimits.tag.upperBound)
+    let tag = String((arguments.value("tag") ?? String(name))[...].trimmed)
+    let questions = try LabelQuestions(tag: tag, terms: terms, seconds: seconds, client)
     var run = LabelRun(table, template, questions, agents: agents, openMax: openMax, console)
     try run.run()
     try Files.save(target, run.table.output)
@@ -97,12 +96,14 @@ enum LabelCommand {
     return arguments.values("choice") + (lines ?? [])
   }
 
+  private static func stem(of path: String) -> String { path.replacing(/\.[^.\/]*$/, with: "") }
+
   /// Returns the file to write, and checks before any agent is paid that it can be written.
   private static func target(_ arguments: ArgumentList, of path: String, isJSON: Bool) throws
     -> String
   {
-    let stem = path.replacing(/\.[^.\/]*$/, with: "")
-    let target = arguments.value("out") ?? stem + (isJSON ? ".labelled.jsonl" : ".labelled.csv")
+    let suffix = isJSON ? ".labelled.jsonl" : ".labelled.csv"
+    let target = arguments.value("out") ?? stem(of: path) + suffix
     let inputs = [path] + arguments.values("choices") + arguments.values("token-file")
     guard !inputs.contains(where: { Files.areSame($0, target) }) else {
       throw UsageError("--out is an input file, which is never overwritten; name another")
