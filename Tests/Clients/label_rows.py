@@ -93,13 +93,13 @@ class Rows(Case):
 
     def test_a_bad_row_is_named_and_left_unlabelled(self):
         self.serve()
-        cells = [" ", "1" * 32_000, "\0", "\ud800", 7]
-        rows = [{"other": 1}, "text", *({"number": cell} for cell in cells)]
+        cells = [" ", "1" * 32_000, "\ud800", "\f7"]
+        rows = [{"other": 1}, "text", {"number": 1, None: ["surplus"]}, *({"number": cell} for cell in cells)]
         with self.assertLogs("swarmoracle.label") as logs:
             labelled = self.label(rows)
         self.assertEqual(column(labelled, "answer"), [None] * 6 + ["odd"])
         self.assertEqual(labelled[0], {"other": 1} | dict.fromkeys(COLUMNS))
-        reasons = ["no column 'number'", "not a mapping", "is empty", "32000", "control", "Unicode"]
+        reasons = ["no column 'number'", "not a mapping", "more fields", "is empty", "32000", "Unicode"]
         for index, (line, reason) in enumerate(zip(sorted(logs.output), reasons, strict=True)):
             self.assertRegex(line, f"row {index} is skipped: .*{reason}")
 
@@ -141,6 +141,7 @@ class Rows(Case):
         pandas.testing.assert_frame_equal(frame, original)
         pandas.testing.assert_frame_equal(labelled[["number", "answer"]], original)
         self.assertEqual(labelled.leading.fillna(-1).tolist(), [1, -1, 1])
+        self.assertEqual(labelled.leading.dtype, "Int64")
         self.assertEqual(labelled[labelled.disputed].ada.to_dict(), {"a": 0})
         self.assertEqual(list(self.label(frame[:0])), [*frame, "swarm_answer", *COLUMNS[1:]])
 
@@ -195,7 +196,7 @@ class Resumption(Case):
         table.write_text("\n".join(map(json.dumps, numbers(3))))
         token.touch(0o600)
         token.write_text(self.asker.token)
-        options = "--respondents", ",".join(NAMES), "--choice=even", "--choice=odd", "--token-file", token
+        options = "--respondents", ",".join(NAMES), "--choice=odd", "--choice=even", "--token-file", token
         self.cluster.run("label", table, "--question", QUESTION, *options)
         written = table.with_suffix(".labelled.jsonl").read_text().splitlines()
         self.assertEqual(self.label(numbers(3), tag="rows"), [*map(json.loads, written)])

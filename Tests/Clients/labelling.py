@@ -227,6 +227,24 @@ class Command(Case):
         self.assertEqual([{name: row[name] for name in given} for row, given in zip(written, rows, strict=True)], rows)
         self.assertEqual([row["answer"] for row in written], ["spam", None, None, "ham"])
 
+    def test_a_file_that_would_be_misread_is_refused(self):
+        for content, reason in [
+            (b"id,body\n1,hello\n2,Text\n3,more\n", "needs the columns text"),
+            (b"text,text\na,b\n", "several columns"),
+            ("text\n我的包裹迟到了\n".encode("gb2312"), "save it as CSV UTF-8"),
+        ]:
+            (self.home / "job.csv").write_bytes(content)
+            self.assertIn(reason, self.label("job.csv", status=1)[1])
+
+    def test_json_lines_have_one_name_for_each_added_column(self):
+        self.serve(*AGENTS)
+        rows = [{"text": "Page\fNaN", "score": float("nan")}, {"text": "An offer", "answer": "gold"}]
+        (self.home / "job.jsonl").write_text("\n".join(map(json.dumps, rows)))
+        self.label("job.jsonl")
+        written = [json.loads(line) for line in (self.home / "job.labelled.jsonl").read_text().splitlines()]
+        self.assertEqual([row["swarm_answer"] for row in written], ["ham", "spam"])
+        self.assertEqual((written[0]["text"], written[0]["score"]), ("Page\fNaN", None))
+
     def test_a_silent_agent_is_named_and_its_rows_are_asked_again(self):
         self.serve("ada", "bob")
         (self.home / "job.csv").write_text("text\n" + "".join(f"Hello, {number}\n" for number in range(12)))

@@ -69,7 +69,8 @@ def python(page, expected, count=None):
 def labelling():
     [(_, table), (_, setup), *_] = blocks("docs/labelling.md")
     pathlib.Path(directory, "tickets.csv").write_text(table)
-    run("bash", "-euc", setup.replace("swarmoracle cluster up --detach", ""))
+    # The first line would start the cluster, which is running.
+    run("bash", "-euc", setup.split("\n", 1)[1])
     python("docs/labelling.md", "2 shipping shipping False")
 
 

@@ -800,8 +800,8 @@ export interface Correction {
 }
 
 export interface ListedOutcome {
-  /** The answer to use: the ground truth, else the consensus, or null. */
-  answer: string | null;
+  /** The answer to use: the ground truth, else the consensus. */
+  answer?: string;
   /** The answer that leads or led, even without consensus. */
   leading: string | null;
   /** The first answers that match the leading one without a guess. */
@@ -927,8 +927,8 @@ export interface TentativeOutcome {
   mode?: "hybrid" | "bft" | "dpor";
   /** The mode actually used to decide, if it differs from the requested one. */
   decidedAs?: "hybrid" | "bft" | "dpor";
-  /** The answer to use: the ground truth, else the consensus, or null. */
-  answer: string | null;
+  /** The answer to use: the ground truth, else the consensus. */
+  answer?: string;
 }
 
 export interface NumericEstimate {
@@ -1018,8 +1018,8 @@ export interface FinalOutcome {
   guessed?: number;
   /** The aggregate of the answers to a numeric question. */
   numeric?: NumericEstimate;
-  /** The answer to use: the ground truth, else the consensus, or null. */
-  answer: string | null;
+  /** The answer to use: the ground truth, else the consensus. */
+  answer?: string;
   /** In a signed swarm, whether no faulty node can have chosen the answer. */
   conclusive?: boolean;
   /** In a signed swarm, the self-signing agents whose first answer is the winner. */

@@ -15,7 +15,7 @@ enum LabelCommand {
 
       Run it again to resume, or to fetch the reviewed answers; no row is asked twice. A row
       whose deadline passes without all answers is asked again. A bad row is named and
-      skipped. Exits 1 if a row still lacks an answer.
+      skipped. Exits 1 if an agent has not answered a row.
       """,
     options: AgentCommands.common + [
       .value("question", "TEMPLATE", "the question, with {column} for a cell of the row"),
@@ -89,11 +89,20 @@ enum LabelCommand {
   private static func choices(_ arguments: ArgumentList) throws -> [String] {
     let lines = try arguments.value("choices").map { path in
       let lines = String(decoding: try Files.readText(path), as: UTF8.self)
-        .split(whereSeparator: \.isNewline).map { String($0.trimmed) }.filter { !$0.isEmpty }
-      guard !lines.isEmpty else { throw ConfigurationError(source: path, reason: "it is empty") }
+        .split(whereSeparator: \.isNewline).map(choice).filter { !$0.isEmpty }
+      guard lines.count + arguments.values("choice").count > 1 else {
+        throw ConfigurationError(source: path, reason: "expected several choices, one per line")
+      }
       return lines
     }
     return arguments.values("choice") + (lines ?? [])
+  }
+
+  /// Reads a line that a spreadsheet may have quoted, or ended with empty cells.
+  private static func choice(in line: Substring) -> String {
+    let cell = line.trimmed.replacing(/[,;]+$/, with: "")
+    let quoted = cell.wholeMatch(of: /"((?:[^"]|"")*)"/)?.1
+    return String(quoted?.replacing("\"\"", with: "\"") ?? cell)
   }
 
   private static func stem(of path: String) -> String { path.replacing(/\.[^.\/]*$/, with: "") }

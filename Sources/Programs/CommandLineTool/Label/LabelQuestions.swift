@@ -37,6 +37,8 @@ struct LabelQuestions {
   private let client: APIClient
   /// The fields that all questions share and that define an answer.
   private let terms: JSONValue
+  /// The terms as a row's key covers them. The order of the choices does not make another job.
+  private let keyedTerms: [UInt8]
   private let seconds: Int
   /// The last attempts of earlier runs, until their rows are read.
   private var earlier: [RowKey: Attempt] = [:]
@@ -47,6 +49,15 @@ struct LabelQuestions {
     self.tag = tag
     self.client = client
     self.terms = terms.merging(["tags": [.string(tag)]])
+    let choices = terms["choices"]?.array?.compactMap(\.string).sorted {
+      $0.utf8.lexicographicallyPrecedes($1.utf8)
+    }
+    keyedTerms =
+      JSONValue.object(
+        (self.terms.object ?? []).map {
+          $0.key == "choices" ? JSONMember(key: $0.key, value: .strings(choices ?? [])) : $0
+        }
+      ).compact
     self.seconds = seconds
     let asker = try client.get("/v1/agents/me").id(of: "the agent")
     let path = "/v1/questions?asker=\(asker)&tag=\(APIClient.escaped(tag))"
@@ -57,9 +68,12 @@ struct LabelQuestions {
     }
   }
 
+  /// The rows of earlier runs that no row of this one has claimed.
+  var unclaimedCount: Int { earlier.count }
+
   /// Returns the key of the next row with a text, and the attempt at which it stands.
   mutating func claim(_ text: String) -> (key: RowKey, attempt: Attempt) {
-    let content = RowKey(truncating: Blake2b.hash(terms.compact + text.utf8, .idempotency))
+    let content = RowKey(truncating: Blake2b.hash(keyedTerms + text.utf8, .idempotency))
     occurrences[content, default: 0] += 1
     let position = Array("\(occurrences[content, default: 0])".utf8)
     let key = RowKey(truncating: Blake2b.hash(content.bytes + position, .idempotency))

@@ -99,6 +99,10 @@ struct LabelRun {
       SystemClock.pause(milliseconds: pause)
       pause = min(2 * pause, Self.pollMilliseconds.upperBound)
     }
+    guard questions.unclaimedCount > 0 else { return }
+    console.error(
+      "warning: the tag also has \(questions.unclaimedCount) rows of another file or with other"
+        + " options, which the review page includes; give each job its own --tag")
   }
 
   private mutating func read() {

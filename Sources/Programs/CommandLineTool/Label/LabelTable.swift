@@ -29,7 +29,7 @@ struct LabelTable {
 
   private var source: Source
   private var separator = ","
-  /// The titles of the added columns, made distinct from those of a CSV file.
+  /// The titles of the added columns, made distinct from those of the file.
   private var addedTitles: [String]
   private(set) var output: [UInt8] = []
 
@@ -44,10 +44,12 @@ struct LabelTable {
       let isList = text.first { $0 > 0x20 } == UInt8(ascii: "[")
       source =
         isList ? .list(rest: try Self.list(text, path)[...]) : .lines(rest: text[...], line: 0)
+      addedTitles = Self.distinct(titles, from: allTitles)
       return
     }
+    try Self.checkEncoding(of: text, path)
     var reader = try TableReader(source: path, text: text)
-    let header = try Self.header(of: &reader, with: columns, path)
+    let header = try Self.header(of: &reader, in: text, with: columns, path)
     separator = String(UnicodeScalar(reader.separator))
     if header.count == 1 { reader.ignoreSeparators() }
     reader.isVerbatim = true
@@ -74,7 +76,7 @@ struct LabelTable {
         line += 1
         guard bytes.contains(where: { $0 > 0x20 }) else { continue }
         let value: JSONValue
-        do { value = try JSONValue.parse(Array(bytes), limits: .document) } catch {
+        do { value = try JSONValue.parse(Self.withoutNaN(bytes), limits: .document) } catch {
           throw RowFault(line: line, reason: "it is not valid JSON: \(error)")
         }
         return try Self.row(value, line: line)
@@ -91,8 +93,38 @@ struct LabelTable {
   mutating func write(_ row: Row, adding added: [JSONValue]) {
     let cells = row.cells + (added.isEmpty ? addedTitles.map { _ in .null } : added)
     guard isJSON else { return writeLine(cells.map(Self.text)) }
-    let titles = row.titles + Self.distinct(addedTitles, from: row.titles)
+    let titles = row.titles + addedTitles
     output += JSONValue.object(zip(titles, cells).map(JSONMember.init)).compact + [0x0a]
+  }
+
+  /// The keys of all rows of a JSON file.
+  private var allTitles: [String] {
+    var table = self
+    var titles: Set<String> = []
+    while true {
+      // The pass that labels the rows reports their faults.
+      do {
+        guard let row = try table.next() else { return Array(titles) }
+        titles.formUnion(row.titles)
+      } catch { continue }
+    }
+  }
+
+  /// Replaces the `NaN` that Python writes for a missing number by `null`.
+  private static func withoutNaN(_ line: ArraySlice<UInt8>) -> [UInt8] {
+    guard line.firstRange(of: "NaN".utf8) != nil, let text = String(validating: line, as: UTF8.self)
+    else { return Array(line) }
+    let token = /"(?:[^"\\]|\\.)*+"|NaN/.matchingSemantics(.unicodeScalar)
+    return Array(text.replacing(token) { $0.0 == "NaN" ? "null" : $0.0 }.utf8)
+  }
+
+  /// Refuses a text that is neither UTF-8 nor Windows-1252, which has few accents in a row.
+  private static func checkEncoding(of text: [UInt8], _ path: String) throws {
+    guard String(validating: text, as: UTF8.self) == nil else { return }
+    let runs = text.split { $0 < 0x80 }
+    guard runs.contains(where: { $0.count >= 4 && String(validating: $0, as: UTF8.self) == nil })
+    else { return }
+    throw ConfigurationError(source: path, reason: "its encoding is unknown; save it as CSV UTF-8")
   }
 
   private static func text(of cell: JSONValue) -> String {
@@ -124,20 +156,36 @@ struct LabelTable {
     }
   }
 
-  private static func header(of reader: inout TableReader, with columns: [String], _ path: String)
-    throws -> [String]
-  {
+  private static func header(
+    of reader: inout TableReader, in text: [UInt8], with columns: [String], _ path: String
+  ) throws -> [String] {
     var first: TableReader.Row?
     let header = reader.header { row in
       if row.line == 1, row.fields.count > first?.fields.count ?? 0 { first = row }
       return columns.allSatisfy { RowTemplate.index(of: $0, among: row.fields) != nil }
     }
-    if let header { return header.fields }
+    if let header, !followsRows(header, in: text, separator: reader.separator) {
+      for column in columns where header.fields.count(where: { $0 == column }) > 1 {
+        throw ConfigurationError(source: path, reason: "it has several columns \(column)")
+      }
+      return header.fields
+    }
     let found = (first?.fields ?? []).prefix(20).map { $0.prefix(30) }.joined(separator: ", ")
     throw ConfigurationError(
       source: path,
       reason: "--question needs the columns \(columns.joined(separator: ", ")), and the first line"
-        + " has: \(ScreenText.sanitized(found))")
+        + " has: \(ScreenText.sanitized(found)); write {{ and }} for literal braces")
+  }
+
+  /// Whether a line above is as wide, so that this is a row with a cell that looks like a title.
+  private static func followsRows(_ header: TableReader.Row, in text: [UInt8], separator: UInt8)
+    -> Bool
+  {
+    let lines = text.split(
+      separator: 0x0a, maxSplits: header.line - 1, omittingEmptySubsequences: false)
+    return lines.dropLast().contains {
+      !$0.starts(with: "sep=".utf8) && $0.split(separator: separator).count >= header.fields.count
+    }
   }
 
   private static func next(in reader: inout TableReader, titles: [String]) throws(RowFault) -> Row?

@@ -50,6 +50,20 @@ struct RowTemplate {
     guard hasContent else {
       throw LabelTable.RowFault(line: row.line, reason: "its \(columns[0]) is empty")
     }
-    return text
+    return Self.withoutControls(text)
+  }
+
+  /// A question may have no control characters, which texts from PDF files and logs do.
+  private static func withoutControls(_ text: String) -> String {
+    let scalars = text.replacing("\r\n", with: "\n").unicodeScalars.map {
+      scalar -> Unicode.Scalar in
+      switch scalar.value {
+      case 0x09, 0x0a: scalar
+      case 0x0d: "\n"
+      case ..<0x20, 0x7f...0x9f: " "
+      default: scalar
+      }
+    }
+    return String(String.UnicodeScalarView(scalars))
   }
 }

@@ -981,7 +981,7 @@ class Correction(Model):
 
 class ListedOutcome(Model):
     answer: str | None
-    """The answer to use: the ground truth, else the consensus, or null."""
+    """The answer to use: the ground truth, else the consensus."""
     leading: str | None
     """The answer that leads or led, even without consensus."""
     agreeing: int
@@ -1112,7 +1112,7 @@ class TentativeOutcome(Model):
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
     answer: str | None
-    """The answer to use: the ground truth, else the consensus, or null."""
+    """The answer to use: the ground truth, else the consensus."""
 
     _shapes = {"numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
 
@@ -1207,7 +1207,7 @@ class FinalOutcome(Model):
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     answer: str | None
-    """The answer to use: the ground truth, else the consensus, or null."""
+    """The answer to use: the ground truth, else the consensus."""
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
     supporters: int | None

@@ -219,7 +219,9 @@ class Labelling:
         yield from self._list("questions", {"asker": asker, "tag": self._tag}, remember)
 
     def _read(self) -> None:
-        terms = json.dumps(self._terms, ensure_ascii=False, separators=(",", ":")).encode()
+        # The order of the choices does not make another job.
+        unordered = self._terms | ({"choices": sorted(self._terms["choices"])} if "choices" in self._terms else {})
+        terms = json.dumps(unordered, ensure_ascii=False, separators=(",", ":")).encode()
         while len(self._open) < self._concurrency and (entry := next(self._unread, None)):
             index, row = entry
             self._cells.append(())

@@ -6,6 +6,8 @@ import json
 import re
 import sys
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from enum import Enum
+from numbers import Integral
 from typing import Any, Protocol
 
 from ._values import plain
@@ -13,6 +15,7 @@ from ._values import plain
 Row = Mapping[Any, Any]
 RowQuestion = str | Callable[[Any], str | None]
 _PLACEHOLDER = re.compile(r"\{\{|\}\}|\{([^{}]+)\}")
+_CONTROL = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
 
 
 class DataFrame(Protocol):
@@ -55,7 +58,8 @@ class Table:
         if self._is_frame and isinstance(self._question, Template):
             try:
                 for name in self._question.columns:
-                    _title(name, rows.columns)
+                    if list(rows.columns).count(_title(name, rows.columns)) > 1:
+                        raise RowFault(f"it has several columns {name!r}")
             except RowFault as fault:
                 raise ValueError(f"the question does not fit the DataFrame: {fault}") from None
 
@@ -73,10 +77,14 @@ class Table:
         """Returns the text of a row's question, or raises `RowFault`."""
         if not isinstance(row, Mapping):
             raise RowFault(f"it is a {type(row).__name__}, not a mapping")
+        # `csv.DictReader` puts surplus fields here.
+        if isinstance(row.get(None), list) and any(row[None]):
+            raise RowFault("it has more fields than the header")
         text = self._question(row)
         if not isinstance(text, str) or not text.strip():
             raise RowFault(f"its question is {text!r}")
-        return text
+        # A question may have no control characters, which texts from PDF files and logs do.
+        return _CONTROL.sub(" ", text.replace("\r\n", "\n").replace("\r", "\n"))
 
     def with_columns(self, titles: Sequence[str], added: Sequence[Sequence[Any]]) -> Any:
         """Returns a copy of the rows that were read. `added` has each row's new cells."""
@@ -89,10 +97,19 @@ class Table:
         for position, title in enumerate(_distinct(titles, frame.columns)):
             column = [cells[position] for cells in added]
             frame[title] = column
-            if {type(cell) for cell in column} == {bool, type(None)}:
+            types = {type(cell) for cell in column}
+            if types == {bool, type(None)}:
                 # A column of objects could not select rows.
                 frame[title] = frame[title].astype("boolean")
+            elif type(None) in types and _are_integers(types - {type(None)}):
+                # By default, a missing value turns integers into floats.
+                fits = all(abs(int(cell or 0)) < 2**63 for cell in column)
+                frame[title] = sys.modules["pandas"].array(column, dtype="Int64" if fits else object)
         return frame
+
+
+def _are_integers(types: Collection[type]) -> bool:
+    return len(types) > 0 and all(issubclass(one, Integral) and not issubclass(one, Enum) for one in types)
 
 
 def _title(name: str, titles: Collection[Any]) -> Any:
@@ -102,11 +119,11 @@ def _title(name: str, titles: Collection[Any]) -> Any:
     for title in titles:
         if _folded(title) == _folded(name):
             return title
-    raise RowFault(f"it has no column {name!r}")
+    raise RowFault(f"it has no column {name!r}; write {{{{ and }}}} for literal braces")
 
 
 def _folded(title: object) -> str:
-    return "".join(str(title).lower().split())
+    return "".join(str(title).removeprefix("\ufeff").lower().split())
 
 
 def _distinct(titles: Iterable[str], existing: Iterable[object]) -> list[str]:
