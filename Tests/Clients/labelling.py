@@ -129,6 +129,23 @@ class Rows(Case):
         self.tool("cluster down")
         self.tool("verify swarm")
 
+    def test_concurrent_aliases_have_one_winner_and_erased_answers_lose_their_old_grade(self):
+        question = self.answered(["Paris", "Lyon", "Nice"], choices=None)
+        path = f"/questions/{question}/resolve"
+        self.post(f"{path}?consistency=final", {"value": "Paris"}).raise_for_status()
+        self.tool("cluster partition 1/2,3,4 --wait")
+        with ThreadPoolExecutor() as pool:
+            first, second = ({"value": "Paris", "replaces": "Paris", "aliases": [name]} for name in ("Lutece", "Pana"))
+            isolated = pool.submit(self.post, f"{path}?timeout=25000", first)
+            eventually(lambda: "corrections" in self.rows()[0]["resolution"])
+            self.post(f"{path}?timeout=20000", second, "rival", 2).raise_for_status()
+            self.tool("cluster heal --wait")
+            self.assertEqual(isolated.result().status_code, 409)
+        self.tool(f"erase agent {self.ids['ada']} --token-file swarm/operator.token")
+        self.post(path, {"value": "Lyon", "replaces": "Paris"}).raise_for_status()
+        grades = {entry["agent"]: entry["correct"] for entry in self.rows()[0]["outcome"]["values"]}
+        self.assertEqual([grades[self.ids[name]] for name in AGENTS], [None, True, False])
+
     def test_a_truth_that_has_paid_a_reward_stays(self):
         path = f"/questions/{self.answered([1, 1, 2], reward=1)}/resolve"
         self.post(path, {"value": 2}).raise_for_status()

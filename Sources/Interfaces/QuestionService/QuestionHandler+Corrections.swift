@@ -73,7 +73,8 @@ extension QuestionHandler {
     let namesTruth = [replaced, correction.replaced].allSatisfy {
       resolution.key(of: $0) == truth.key
     }
-    guard namesTruth, Int(correction.number) == number else {
+    // A rerun has lost to another correction, which may have changed only the aliases.
+    guard namesTruth, Int(correction.number) == number, !context.isRerun else {
       throw refusal("which is not what this request replaces; someone may have corrected it")
     }
     correction.declarer = truth.resolver

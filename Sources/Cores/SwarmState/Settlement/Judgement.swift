@@ -1,4 +1,4 @@
-internal import AnswerCore
+package import AnswerCore
 internal import Operations
 internal import Primitives
 internal import Records
@@ -47,7 +47,11 @@ final class Judgement: Sendable {
     if key == resolution.key { return [.counted, .resolved, .correct] }
     guard let truth = texts?.truth else { return [.counted, .resolved] }
     let grade =
-      if let erasure { erasure.isCorrect } else { truth.grade(key, features: text(), words: words) }
+      if let erasure {
+        truth.grade(erased: key, as: erasure, isCorrected: !resolution.corrections.isEmpty)
+      } else {
+        truth.grade(key, features: text(), words: words)
+      }
     guard let isCorrect = grade else { return .counted }
     return isCorrect ? [.counted, .resolved, .correct] : [.counted, .resolved]
 
@@ -111,5 +115,14 @@ extension LiveTables {
   /// Whether an agent has a capability in the state that readers see.
   func hasVisibleCapability(_ agent: UInt32, _ capability: Capabilities) -> Bool {
     visibleRegistration(of: agent)?.capabilities.contains(capability) ?? false
+  }
+}
+
+extension TrueAnswer {
+  /// Grades an erased answer. Its stored grade may be by a value that a correction has replaced, and
+  /// then only its key can still show that it is right.
+  package func grade(erased key: AnswerKey, as stored: ErasedGrade, isCorrected: Bool) -> Bool? {
+    guard isCorrected else { return stored.isCorrect }
+    return grade(key, features: nil, words: nil) == true ? true : nil
   }
 }

@@ -52,13 +52,17 @@ extension QuestionReader {
   /// Grades a stored answer; see `TrueAnswer.grade`.
   package func grade(_ row: AnswerRow, by truth: ResolutionSummary, in form: AnswerFormat?) -> Bool?
   {
-    if let erasure = row.posting.erasure { return row.key == truth.key ? true : erasure.isCorrect }
-    let text = row.comparedText
     let words = backend.lookUp { $0.words(of: row.posting.question) }
-    return TrueAnswer(truth.value, key: truth.key, aliases: truth.aliases, in: form, to: words)
-      .grade(
-        row.key, features: TextFeatures(of: text, key: row.key),
-        words: AnswerWords(of: text, key: row.key))
+    let matcher = TrueAnswer(
+      truth.value, key: truth.key, aliases: truth.aliases, in: form, to: words)
+    if let erasure = row.posting.erasure {
+      guard row.key != truth.key else { return true }
+      return matcher.grade(erased: row.key, as: erasure, isCorrected: !truth.corrections.isEmpty)
+    }
+    let text = row.comparedText
+    return matcher.grade(
+      row.key, features: TextFeatures(of: text, key: row.key),
+      words: AnswerWords(of: text, key: row.key))
   }
 
   private func reconcile(onePerQuestion rows: [AnswerRow]) throws(APIProblem) -> Deferred<

@@ -24,7 +24,7 @@ package struct RequestContext {
   package let isDisconnected: () -> Bool
   /// Whether the request is being handled again, because its write duplicated one made through
   /// another node.
-  var isRerun = false
+  package internal(set) var isRerun = false
   /// The ID of the created resource, for resources without a natural key.
   package var creation: IdempotentID?
   /// The ID of the question that a hand-off creates.
