@@ -247,7 +247,7 @@ class Signed(Case):
 
     def test_a_signing_key_labels_and_resumes(self):
         self.serve(cy=lambda _: "even")
-        rows = [*numbers(4), {"number": "\0"}]
+        rows = [*numbers(4), {"number": "9" * 32_000}]
         with self.assertLogs("swarmoracle.label"):
             first = self.label(rows)
             self.asker.questions.resolve(first[1]["question_id"], "even")

@@ -10,6 +10,7 @@ reviewer in the web UI. `speed` labels that many rows with agents that answer at
 
 import contextlib
 import csv
+import functools
 import json
 import os
 import subprocess
@@ -18,7 +19,7 @@ import time
 from collections import Counter
 
 import swarmoracle
-from local_cluster import eventually
+from local_cluster import PROGRAM, eventually
 
 PREFIX = "What does the customer want? "
 NEXT_ROW = """() => {
@@ -81,7 +82,7 @@ def review(cluster, asker, truths):
 
     with sync_playwright() as playwright:
         page = playwright.chromium.launch(executable_path="/usr/bin/chromium").new_page()
-        identity = {"token": asker.token, "agent": asker.agents.get("me").raw}
+        identity = {"token": asker.token, "agent": asker.agents.me().raw}
         page.add_init_script(f"sessionStorage.setItem('swarmoracle.identity', {json.dumps(json.dumps(identity))})")
         page.goto(f"{cluster.urls[0]}/#review/job")
         while card := page.wait_for_function(NEXT_ROW, timeout=120_000).json_value()["question"]:
@@ -95,16 +96,19 @@ def review(cluster, asker, truths):
 def accuracy(program, train_path, test_path):
     models, rows = train(read(train_path)), read(test_path)
     choices = sorted({row["category"] for row in rows})
-    functions = {
-        name: lambda question, model=model: str(model.predict([question.text.removeprefix(PREFIX)])[0])
-        for name, model in models.items()
-    }
+    seen = set()
+
+    def classify(model, question):
+        seen.add(question.id)
+        return str(model.predict([question.text.removeprefix(PREFIX)])[0])
+
+    functions = {name: functools.partial(classify, model) for name, model in models.items()}
     with swarmoracle.local(4, executable=program) as cluster, contextlib.ExitStack() as stack:
         asker = cluster.agent("reviewer", capabilities=["ask", "resolve"], node=4)
         serve(stack, cluster, functions)
 
         def await_questions(count):
-            eventually(lambda: asker.status().raw["counts"]["questions"] >= count, 600)
+            eventually(lambda: len(seen) >= count, 600)
 
         process = start_label(program, cluster, asker, test_path, models, choices)
         await_questions(len(rows) // 4)
@@ -141,4 +145,4 @@ def speed(program, *counts):
             print(f"{count} rows: {count / (time.monotonic() - start):.0f} rows/s, {memory:.0f} MiB")
 
 
-{"accuracy": accuracy, "speed": speed}[sys.argv[2]](sys.argv[1], *sys.argv[3:])
+{"accuracy": accuracy, "speed": speed}[sys.argv[1]](PROGRAM, *sys.argv[2:])

@@ -115,11 +115,10 @@ class Replay(unittest.TestCase):
         (work / "known.csv").write_text(
             "question,truth\n" + "".join(f"Question {n},{c[0]}\n" for n, c in enumerate(known))
         )
-        panel.run("panel", "calibrate", work / "known.csv", "--limit=30")
-        report, weights = (
-            json.loads(panel.run("panel", "calibrate", work / "known.csv", "-o", "json").stdout),
-            learn(known),
-        )
+        calibrate = "panel", "calibrate", work / "known.csv", "--type=chat"
+        panel.run(*calibrate, "--limit=30")
+        report = json.loads(panel.run(*calibrate, "-o", "json").stdout)
+        weights = learn(known)
         self.assertEqual((report["resumed"], len(calls)), (30, SIZE * TRUTHS))
         self.assertEqual([member["weight"] for member in report["record"]["members"]], weights)
         self.assertRegex(panel.run("panel", "report").stdout, r"(?s)adaptive .*█.*unanimous .*█")

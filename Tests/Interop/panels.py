@@ -98,7 +98,10 @@ class Mocks(Case):
         text, image = {"type": "input_text", "text": "é" * 2**21}, "data:image/png;base64," + "A" * 2**22
         response = respond(text, {"type": "input_image", "image_url": image})
         self.assertTrue(response["output"][0]["content"][0]["text"] == draft)
-        self.assertTrue(self.models.requests[-1][0]["messages"][0]["content"][1]["image_url"] == {"url": image})
+        # The calls that derive a value from the draft are plain text.
+        contents = [request["messages"][0]["content"] for request, _ in self.models.requests]
+        images = [content[1]["image_url"]["url"] for content in contents if isinstance(content, list)]
+        self.assertTrue(set(images) == {image})
         self.receipt.write_text(json.dumps(panel.follow(response["swarm"]["receipt"])))
         run(
             PROGRAM,
