@@ -360,11 +360,12 @@ class History(ErasureCase):
         self.tool("cluster partition 1,2,3/4")
         self.write("POST", f"{path}/answers", {"value": "b"}, self.members[1])
         self.node_index = 3
-        self.write("POST", f"{path}/answers", {"value": marked("questionvalue")}, self.members[2], level="local")
+        late = self.write("POST", f"{path}/answers", {"value": marked("questionvalue")}, self.members[2], level="local")
+        self.until(lambda: markers_by_file(self.data(3)))
         self.erase("question", path.split("/")[-1])
         self.until(lambda: self.snapshots_written() > 0)
         self.tool("cluster heal")
-        self.until(lambda: markers_by_file(self.data(0)))
+        self.until(lambda: self.read(f"/operations/{late['operations'][0]}/receipt"))
         self.await_clean_files(time.time() + 60)
 
     def test_a_registration_that_was_retried_at_another_node_goes_with_its_agent(self):
