@@ -48,7 +48,8 @@ struct LabelRun {
   private static let missedMax = 10
   private static let silenceMilliseconds = 15_000
   private static let reportMilliseconds = 2_000
-  private static let pollMilliseconds = 20...500
+  /// A poll lists all open rows, so frequent ones cost the node more than the answers do.
+  private static let pollMilliseconds = 150...500
 
   private(set) var table: LabelTable
   private(set) var counts = Counts()
@@ -92,10 +93,8 @@ struct LabelRun {
         reportedAt = SystemClock.milliseconds
         console.error("\(counts.rows) rows done, \(counts.disputed) disputed, \(open.count) open")
       }
-      guard counts.rows == before else {
-        pause = Self.pollMilliseconds.lowerBound
-        continue
-      }
+      if counts.rows > before { pause = Self.pollMilliseconds.lowerBound }
+      guard !open.isEmpty else { continue }
       SystemClock.pause(milliseconds: pause)
       pause = min(2 * pause, Self.pollMilliseconds.upperBound)
     }

@@ -40,7 +40,8 @@ ASKS_MAX = 2
 MISSED_MAX = 10
 """The questions that an agent may let expire, without answering one, before the run stops."""
 SILENCE_SECONDS = 15.0
-FIRST_PAUSE = 0.02
+# A poll lists all open rows, so frequent ones cost the node more than the answers do.
+FIRST_PAUSE = 0.15
 LONGEST_PAUSE = 0.5
 
 LOG = PACKAGE_LOG.getChild("label")
@@ -144,14 +145,16 @@ class Labelling:
             yield from self._poll()
             for agent in self._agents:
                 agent.check(sum(agent.id not in row.answered_by for row in self._open.values() if row.attempt.id))
+            is_waiting = bool(self._open)
             self._read()
-            if len(self._cells) - len(self._open) == done_count:
+            if len(self._cells) - len(self._open) > done_count:
+                pause = FIRST_PAUSE
+                done_count = len(self._cells) - len(self._open)
+                if self._progress is not None:
+                    self._progress(done_count)
+            if is_waiting:
                 self._pause = pause
                 pause = min(2 * pause, LONGEST_PAUSE)
-                continue
-            pause, done_count = FIRST_PAUSE, len(self._cells) - len(self._open)
-            if self._progress is not None:
-                self._progress(done_count)
         if self._cells and not any(self._cells):
             raise ValueError("every row was skipped; the logger swarmoracle.label has the reasons")
         names = [agent.name for agent in self._agents]
