@@ -67,7 +67,11 @@ extension QuestionHandler {
       let next = last.map {
         listing.range.next(Int64(bitPattern: $0.stamp.time.raw), $0.posting.question)
       }
-      return try (listing.filter.includesOutcomes ? withOutcomes(views) : .now(views)).map {
+      guard listing.filter.includesOutcomes else {
+        let page = Page(views, next: next)
+        return .now(SubscribablePage(page: page, eventsAfter: listing.eventsAfter))
+      }
+      return try withOutcomes(views).map {
         SubscribablePage(page: Page($0, next: next), eventsAfter: listing.eventsAfter)
       }
     }

@@ -53,13 +53,15 @@ extension Query<QuestionRow> {
     var parameters: [ColumnValue] = []
     var ranges = [KeyRange(QuestionRow.schema)]
     var source = "question"
-    var order = (time: "time", id: "question")
+    var afterCursor = "(time, question) < (?, ?)"
+    var order = " ORDER BY time DESC, question DESC LIMIT ?"
     if let tag = filter.tag {
       // The cross join makes SQLite walk the index of tags.
       source =
         "(SELECT asked, question AS tagged FROM question_tag WHERE tag = ?)"
         + " CROSS JOIN question ON question = tagged"
-      order = ("asked", "tagged")
+      afterCursor = "(asked, tagged) < (?, ?)"
+      order = " ORDER BY asked DESC, tagged DESC LIMIT ?"
       parameters.append(.text(tag))
       ranges.append(KeyRange(LiveTables.tagSchema))
     }
@@ -68,7 +70,7 @@ extension Query<QuestionRow> {
       parameters += filter.ids.map { .id($0) }
     }
     if let cursor {
-      conditions.append("(\(order.time), \(order.id)) < (?, ?)")
+      conditions.append(afterCursor)
       parameters += [.integer(cursor.key), .bytes(cursor.identifier)]
     }
     if let bounds = filter.idBounds {
@@ -108,9 +110,7 @@ extension Query<QuestionRow> {
     let filters =
       conditions.isEmpty ? "" : " WHERE " + conditions.joined(separator: " AND ")
     return Query(
-      "SELECT \(columns) FROM \(source)\(filters)"
-        + " ORDER BY \(order.time) DESC, \(order.id) DESC LIMIT ?", parameters,
-      scope: .ranges(ranges))
+      "SELECT \(columns) FROM \(source)\(filters)" + order, parameters, scope: .ranges(ranges))
   }
 }
 
