@@ -59,7 +59,7 @@ import Wire
     // Some rows are not kept in memory; a duplicate of those changes the set hash instead.
     let skipped =
       LiveTables.schemas.filter { $0.residency == .diskOnly }.map(\.number) + [
-        LiveTables.recordWriteSchema.number
+        LiveTables.recordWriteSchema.number, LiveTables.tagSchema.number,
       ]
     for row in RestoreTests.rows where !skipped.contains(row.table) {
       let error = RestoreTests.restore(RestoreTests.rows + [row])

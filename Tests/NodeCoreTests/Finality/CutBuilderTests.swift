@@ -135,7 +135,7 @@ struct CutBuilderTests {
     var rig = try LanesRig()
     var second = LaneAuthor(2)
     let text = String(repeating: "x", count: BundleLimits.operationBytesMax - 2)
-    for _ in 0..<100 { rig.receive(second.write(3, content: text)) }
+    for _ in 0..<100 { rig.receive(second.write(1, content: text)) }
     let proposed = try #require(rig.advances().first)
     let bytes = second.bundles[0].header.bodyByteCount
     #expect(proposed.number == UInt64(CutBuilder.bytesMax / bytes))

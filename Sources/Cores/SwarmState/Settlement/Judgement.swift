@@ -119,8 +119,8 @@ extension LiveTables {
 }
 
 extension TrueAnswer {
-  /// Grades an erased answer. Its stored grade may be by a value that a correction has replaced, and
-  /// then only its key can still show that it is right.
+  /// Grades an erased answer. Its stored grade may be by a value that a correction has replaced,
+  /// and then only its key can still show that it is right.
   package func grade(erased key: AnswerKey, as stored: ErasedGrade, isCorrected: Bool) -> Bool? {
     guard isCorrected else { return stored.isCorrect }
     return grade(key, features: nil, words: nil) == true ? true : nil

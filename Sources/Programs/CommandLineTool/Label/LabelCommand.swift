@@ -101,7 +101,7 @@ enum LabelCommand {
   /// Reads a line that a spreadsheet may have quoted, or ended with empty cells.
   private static func choice(in line: Substring) -> String {
     let cell = line.trimmed.replacing(/[,;]+$/, with: "")
-    let quoted = cell.wholeMatch(of: /"((?:[^"]|"")*)"/)?.1
+    let quoted = cell.wholeMatch(of: #/"((?:[^"]|"")*)"/#)?.1
     return String(quoted?.replacing("\"\"", with: "\"") ?? cell)
   }
 

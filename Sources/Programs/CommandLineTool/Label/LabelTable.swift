@@ -114,7 +114,7 @@ struct LabelTable {
   private static func withoutNaN(_ line: ArraySlice<UInt8>) -> [UInt8] {
     guard line.firstRange(of: "NaN".utf8) != nil, let text = String(validating: line, as: UTF8.self)
     else { return Array(line) }
-    let token = /"(?:[^"\\]|\\.)*+"|NaN/.matchingSemantics(.unicodeScalar)
+    let token = #/"(?:[^"\\]|\\.)*+"|NaN/#.matchingSemantics(.unicodeScalar)
     return Array(text.replacing(token) { $0.0 == "NaN" ? "null" : $0.0 }.utf8)
   }
 
