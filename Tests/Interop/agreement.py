@@ -99,7 +99,8 @@ class Agreement(unittest.TestCase):
         properties = VERDICT["properties"] | {"level": level}
         schema = {"type": "json_schema", "json_schema": {"name": "review", "schema": {"properties": properties}}}
         for rule in "vote", "adaptive":
-            self.script([json.dumps(review | {"level": name}) for review, name in zip(REVIEWS, level["enum"])])
+            reviews = zip(REVIEWS, level["enum"], strict=True)
+            self.script([json.dumps(review | {"level": name}) for review, name in reviews])
             message, swarm, _ = self.chat("Review.", response_format=schema, swarm={"decide": rule})
             self.assertIn("reject", message["content"])
             self.assertIn("enums", swarm["summary"])

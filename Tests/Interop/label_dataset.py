@@ -24,7 +24,8 @@ from local_cluster import PROGRAM, eventually
 PREFIX = "What does the customer want? "
 NEXT_ROW = """() => {
   const question = document.querySelector('#review-row[aria-busy=false]')?.dataset.question
-  const isDone = document.querySelector('#review-left')?.value === '0' && document.querySelector('#review-reviewed').value > 0
+  const isNoneLeft = document.querySelector('#review-left')?.value === '0'
+  const isDone = isNoneLeft && document.querySelector('#review-reviewed').value > 0
   return question ? { question } : isDone && { question: null }
 }"""
 
