@@ -14,7 +14,9 @@ function builtin(name) {
 // Inside `try`, so that a bundler may leave the import unresolved.
 async function importSigning() {
   try {
-    return await import("./signing/call.js");
+    const signing = await import("./signing/call.js");
+    signing.useErrorClass(SwarmOracleError);
+    return signing;
   } catch (cause) {
     throw new Error("a signing key needs the SDK's folder `signing` beside swarmoracle.js", { cause });
   }

@@ -47,6 +47,20 @@ test("the package can be required", { skip: !process.features.require_module }, 
   assert.equal(stdout.trim(), "function");
 });
 
+test("the modules import each other without a cycle", async () => {
+  const reached = new Set();
+  async function visit(module, importers) {
+    assert.ok(!importers.includes(module), [...importers, module].join(" imports "));
+    reached.add(module);
+    const source = await readFile(new URL(module), "utf8");
+    for (const [, path] of source.matchAll(/(?:from |await import\()"(\.[^"]+)"/g)) {
+      await visit(new URL(path, module).href, [...importers, module]);
+    }
+  }
+  await visit(new URL("../../../Sources/Clients/JavaScript/swarmoracle.js", import.meta.url).href, []);
+  for (const name of ["signing/key.js", "worker/retry.js"]) assert.ok([...reached].some((url) => url.endsWith(name)));
+});
+
 test("writes work without a global crypto, as on Node 18", async (t) => {
   const node = await fakeNode(t, () => held);
   const module = new URL("../../../Sources/Clients/JavaScript/swarmoracle.js", import.meta.url);

@@ -7,9 +7,13 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { text as readText } from "node:stream/consumers";
 import { describe, mock, test } from "node:test";
+import { useErrorClass } from "../../../Sources/Clients/JavaScript/signing/error.js";
 import { Journal, answerSlot } from "../../../Sources/Clients/JavaScript/signing/journal.js";
 import { SwarmOracle, SwarmOracleError } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
 import { persist } from "../../../Sources/Clients/JavaScript/worker/retry.js";
+
+// The journal's tests use it without a client.
+useErrorClass(SwarmOracleError);
 
 const never = new Promise(() => {});
 const problem = (kind, status, fields) => [status, { type: `/problems/${kind}`, detail: "because", ...fields }];

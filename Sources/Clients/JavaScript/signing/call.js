@@ -1,8 +1,8 @@
 // @ts-check
 // The entry point for signed swarms (docs/protocol/signatures.md), which swarmoracle.js loads when a key is used.
 
-import { SwarmOracleError } from "../swarmoracle.js";
 import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
+import { SwarmOracleError } from "./error.js";
 import { answerSlot, debateSlot } from "./journal.js";
 import { verify } from "./proofs.js";
 import { Reads, verifiedQuestion } from "./reads.js";
@@ -12,6 +12,7 @@ import { choice, keyed, present, prose, scalar, without } from "./statements.js"
 import { Testimony } from "./testimony.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
+export { useErrorClass } from "./error.js";
 export { Journal } from "./journal.js";
 export { load } from "./key.js";
 export { verifiedEvent } from "./reads.js";

@@ -1,8 +1,8 @@
 // @ts-check
 // A durable record of what a key has signed, which its processes share.
 
-import { SwarmOracleError } from "../swarmoracle.js";
 import { builtin } from "./crypto.js";
+import { SwarmOracleError } from "./error.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
 /** An encoded operation, and the body of its request.

@@ -1,8 +1,8 @@
 // @ts-check
 // Key files, and the state that all clients of a key in a process share.
 
-import { SwarmOracleError } from "../swarmoracle.js";
 import { blake, builtin, sha, signerOf, utf8 } from "./crypto.js";
+import { SwarmOracleError } from "./error.js";
 import { verify } from "./proofs.js";
 import { Reader, canonical, write } from "./wire.js";
 

@@ -1,7 +1,7 @@
 // @ts-check
 // The verification of responses.
 
-import { SwarmOracleError } from "../swarmoracle.js";
+import { SwarmOracleError } from "./error.js";
 import { verify } from "./proofs.js";
 import { digest, find, provenRow, verdictRow } from "./receipts.js";
 import { categories, label, modes, present, types, without } from "./statements.js";

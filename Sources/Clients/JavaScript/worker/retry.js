@@ -1,8 +1,6 @@
 // @ts-check
 // What the errors of requests mean for a worker, and its pauses between attempts.
 
-import { SwarmOracleError } from "../swarmoracle.js";
-
 export const firstPauseMilliseconds = 500;
 const longestPauseMilliseconds = 30_000;
 const invalidKinds = ["invalid", "malformed-json", "payload-too-large"];
@@ -10,6 +8,12 @@ const invalidKinds = ["invalid", "malformed-json", "payload-too-large"];
 const overtakenKinds = [
   "already-answered", "already-said", "already-submitted", "no-debate", "question-closed", "question-expired",
 ];
+
+/** Goes by the name, since importing the class from swarmoracle.js, which loads this folder, would be a cycle.
+ * @param {unknown} error @returns {error is import("../swarmoracle.js").SwarmOracleError} */
+function isSwarmOracleError(error) {
+  return error instanceof Error && error.name === "SwarmOracleError";
+}
 
 /** Classifies the error of a request.
  * - transient: the same request may succeed later.
@@ -19,7 +23,7 @@ const overtakenKinds = [
  * - fatal: the worker cannot go on.
  * @param {unknown} error */
 export function failureOf(error) {
-  if (!(error instanceof SwarmOracleError) || ["closed", "journal-failed"].includes(error.kind)) return "fatal";
+  if (!isSwarmOracleError(error) || ["closed", "journal-failed"].includes(error.kind)) return "fatal";
   const { kind, status = 0 } = error;
   if (invalidKinds.includes(kind)) return "invalid";
   if (overtakenKinds.includes(kind)) return "overtaken";
@@ -52,7 +56,7 @@ export async function persist(request, purpose, stopped, deadline = Infinity) {
 /** Returns the milliseconds to wait after a number of consecutive failures, from 1.
  * @param {number} failures @param {unknown} [error] */
 export function backoff(failures, error) {
-  const requested = error instanceof SwarmOracleError && error.retryAfter;
+  const requested = isSwarmOracleError(error) && error.retryAfter;
   return Math.min(requested || firstPauseMilliseconds * 2 ** (failures - 1), longestPauseMilliseconds);
 }
 
