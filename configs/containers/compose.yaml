@@ -2,7 +2,8 @@
 #
 #   docker compose -f configs/containers/compose.yaml up --detach
 #
-# The first start creates the cluster. docs/containers.md explains how to build the image.
+# The first start creates the cluster. docs/containers.md explains how to build the image, and how
+# to add a node.
 x-node: &node
   image: swarmoracle
   restart: unless-stopped
@@ -76,6 +77,35 @@ services:
         aliases: [nodes]
     volumes: ["node-4:/var/lib/swarmoracle", "founder-4:/run/founders:ro"]
 
+  # A fifth node, which joins with the invitation that the operator writes.
+  invited:
+    <<: *node
+    profiles: [invited]
+    hostname: node-5
+    networks:
+      swarm:
+        ipv4_address: 10.90.0.15
+        aliases: [nodes]
+    volumes: ["node-5:/var/lib/swarmoracle", "invitation:/run/founders:ro"]
+
+  # Runs one command with the operator's key and token:
+  #
+  #   docker compose -f configs/containers/compose.yaml run --rm operator cluster status
+  operator:
+    image: swarmoracle
+    profiles: [operator]
+    # Without a context, most commands do not send the operator token over plain HTTP.
+    entrypoint:
+      - sh
+      - -c
+      - swarmoracle context add compose --dir plan >/dev/null && exec swarmoracle "$$@"
+      - sh
+    environment:
+      XDG_CONFIG_HOME: /tmp
+    working_dir: /run
+    networks: [swarm]
+    volumes: ["founders:/run/plan", "invitation:/run/invitation"]
+
   proxy:
     image: haproxy:2.6
     restart: unless-stopped
@@ -91,10 +121,12 @@ volumes:
   founder-2:
   founder-3:
   founder-4:
+  invitation:
   node-1:
   node-2:
   node-3:
   node-4:
+  node-5:
 
 networks:
   swarm:

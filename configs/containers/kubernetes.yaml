@@ -1,6 +1,6 @@
-# Four nodes with plain HTTP, behind a load balancer at swarmoracle-proxy:8080. docs/containers.md
-# lists the prerequisites: the image, the secret with the initial members, and the proxy
-# configuration. For TLS and encryption, use the chart in configs/helm.
+# Four nodes with plain HTTP, behind a load balancer at swarmoracle-proxy:8080.
+# docs/reference/containers.md lists the prerequisites: the image, the secret with the initial
+# members, and the proxy configuration. For TLS and encryption, use the chart in configs/helm.
 apiVersion: v1
 kind: Service
 metadata:
