@@ -41,6 +41,7 @@ class Retention(ExportCase):
         self.submit("PUT", f"{path}/steps/0", ["no", "yes", "yes"], content="A private draft")
         self.until(lambda: self.send("PUT", f"{path}/truth", {"value": "no"}))
         self.tool(f"export {database.flags} --once --name history")
+        self.assertEqual([exporter["name"] for exporter in self.retention()["exporters"]], ["history"])
         self.assertNotRegex(self.tool("export --exec cat --cursor-file bare --once --no-text"), r'"estimate":\d|"km"')
         self.assertNotIn("private", self.tool("export --exec cat --cursor-file cursor --once"))
         self.retain(1)

@@ -16,8 +16,9 @@ struct ExportHeartbeat: Sendable {
   /// Reports once. Throws only permanent errors.
   func report() throws {
     try withAnyNode(of: connect()) { node in
-      _ = try node.get("/v1/ledger/retention")
-      try report(to: node)
+      let isRegistered = entry(in: try node.get("/v1/ledger/retention")) != nil
+      // Retention waits for an exporter only once its registration is final.
+      try report(to: node, consistency: isRegistered ? "quorum" : "final")
     }
   }
 
@@ -33,7 +34,7 @@ struct ExportHeartbeat: Sendable {
             let head = try node.get("/v1/ledger/head")["finalized"]?["height"]?.integer ?? 0
             status.update { $0.head = max($0.head, UInt64(clamping: head)) }
             let retention = try node.get("/v1/ledger/retention")
-            let own = retention["exporters"]?.array?.first { $0["name"]?.string == name }
+            let own = entry(in: retention)
             let height = status.value.cursor.flatMap { ChangeCursor($0)?.height } ?? 0
             // A report makes a block, which would keep an idle cluster writing. A sink that was
             // restored or is reloaded has gone back, though.
@@ -43,7 +44,7 @@ struct ExportHeartbeat: Sendable {
             let period = retention["seconds"]?.integer ?? 0
             let seconds = period > 0 ? min(period / 8, 60) : 60
             guard (SystemClock.nanoseconds - reportedAt) / 1_000_000_000 >= seconds else { return }
-            try report(to: node)
+            try report(to: node, consistency: "quorum")
             reportedAt = SystemClock.nanoseconds
           }
         } catch {
@@ -54,10 +55,14 @@ struct ExportHeartbeat: Sendable {
     }
   }
 
-  private func report(to node: APIClient) throws {
+  private func entry(in retention: JSONValue) -> JSONValue? {
+    retention["exporters"]?.array?.first { $0["name"]?.string == name }
+  }
+
+  private func report(to node: APIClient, consistency: String) throws {
     guard let name else { return }
     _ = try node.send(
-      "PUT", "/v1/ledger/exporters/\(APIClient.escaped(name))?consistency=quorum",
+      "PUT", "/v1/ledger/exporters/\(APIClient.escaped(name))?consistency=\(consistency)",
       status.value.cursor.map { ["cursor": .string($0)] } ?? .object([]))
   }
 
