@@ -179,6 +179,11 @@ class Founding(FleetCase):
         self.unpack(1)
         eventually(lambda: self.request(1, "GET", "/ready?quorum=1"))
 
+    def test_the_only_initial_member_is_not_told_to_wait_for_others(self):
+        self.plan(1)
+        self.assertNotIn("other initial members", self.unpack(1))
+        self.assertIn("founding a new cluster", self.log(1))
+
     def test_nodes_that_wait_to_join_do_not_keep_a_cluster_from_being_founded(self):
         self.tool("cluster plan --helm db")
         zone = "db-peers.default.svc.cluster.local"

@@ -72,7 +72,10 @@ enum JoinProgress {
         guard SystemClock.milliseconds > start + min(milliseconds / 2, 5_000),
           let reason = obstacle(in: directory)
         else { continue }
-        return .waiting(reason)
+        // The only initial member awaits nobody, and starts by itself.
+        guard try isSoleInitialMember(directory) else { return .waiting(reason) }
+        progress.show("listening for members of an earlier run of the cluster")
+        continue
       }
       guard isInitialMember || Files.exists("\(directory)/\(NodeConfiguration.joinedFileName)")
       else {
@@ -107,6 +110,12 @@ enum JoinProgress {
       (change.votes ? "as a voter" : "without a vote")
       + (change.validates ? " and as a validator" : "")
     return change.phase == .standby ? "\(roles); \(ScreenText.sanitized(change.step))" : roles
+  }
+
+  private static func isSoleInitialMember(_ directory: String) throws -> Bool {
+    let settings = try NodeSettings(contentsOf: "\(directory)/\(NodeSettings.fileName)")
+    return try Genesis(contentsOf: Files.resolve(settings.genesisFile, in: directory)).voters.count
+      == 1
   }
 
   private static func ownChange(in directory: String) throws -> AdminStatusView.OwnChange? {
