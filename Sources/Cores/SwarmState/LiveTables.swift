@@ -63,7 +63,7 @@ package import Records
 /// O(questions, and answers to those that it asked, answered or resolved). The latter two can be
 /// applied in steps.
 ///
-/// Answers to ended questions are evicted, and reloaded on demand: see `rest`. Eviction does not
+/// Answers to ended questions are evicted, and reloaded on demand: see `evict`. Eviction does not
 /// change query results.
 package struct LiveTables: Sendable {
   // Facts, by dense index.
