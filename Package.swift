@@ -56,17 +56,30 @@ let staticRuntime = LinkerSetting.unsafeFlags(
 /// Modules that mostly wait for other processes, and of which no node or benchmark runs anything.
 let waitingModules = ["Drills", "Demo", "ModelAgents", "ClientCode", "CommandLineTool"]
 
+/// Whether this is the build of `configs/demo`, which gives up speed to compile sooner.
+let isQuickBuild = Context.environment["SWARMORACLE_QUICK_BUILD"] == "1"
+
+/// Small modules that a node spends much of its time in. A quick build optimizes only these.
+let hotModules = ["Primitives", "Wire", "Crypto", "Merkle", "JSONText"]
+
+/// Returns the settings that make a module's optimization differ from the configuration's.
+func optimization(of name: String, in rung: String) -> [SwiftSetting] {
+  if isQuickBuild {
+    return [.define("QUICK_BUILD")] + (hotModules.contains(name) ? [] : unoptimized)
+  }
+  let isSimulated = rung == "Foundations" || rung == "Cores"
+  return isSimulated ? optimized : waitingModules.contains(name) ? unoptimized : []
+}
+
 /// Declares one Swift module inside a rung folder.
 func module(_ name: String, in rung: String, _ dependencies: [Target.Dependency]) -> Target {
-  let isSimulated = rung == "Foundations" || rung == "Cores"
-  let optimization = isSimulated ? optimized : waitingModules.contains(name) ? unoptimized : []
   // The only module that tests import as `@testable`. With the flag always on, a release test run
   // needs no testable imports, and shares its objects with `swift build`.
   let testability: [SwiftSetting] =
     name == "QUICTransport" ? [.unsafeFlags(["-enable-testing"])] : []
   return .target(
     name: name, dependencies: dependencies, path: "Sources/\(rung)/\(name)",
-    swiftSettings: settings + optimization + testability)
+    swiftSettings: settings + optimization(of: name, in: rung) + testability)
 }
 
 /// Declares the tests of one module; those that compute much by themselves are optimized, too.
@@ -354,7 +367,7 @@ let interfaces: [Target] = [
     ]),
 ]
 
-/// What other packages may take as a library: it needs no C library but libcurl.
+/// What other packages may take as a library: its C libraries are libcurl and libsodium.
 let clients: [Target] = [
   module(
     "SwarmOracleClient", in: "Clients",

@@ -149,6 +149,7 @@ extension DemoReport {
       ReportField("outage") { ReportValue(outageFields.json(of: $0)) },
       ReportField("checks") { .rows(checkFields, $0.checks) },
       ReportField("verdicts") { .rows($0.verdictFields, $0.verdicts) },
+      ReportField("warning") { _ in .text(ThisProgram.quickBuildWarning) },
     ]
 
   /// The report as JSON.
@@ -167,6 +168,9 @@ extension DemoReport {
       text += "\(mark) \(check.claim)\n"
       for fault in check.violations.prefix(5) { text += "       \(fault)\n" }
       if check.violations.count > 5 { text += "       and \(check.violations.count - 5) more\n" }
+    }
+    if let warning = ThisProgram.quickBuildWarning {
+      text += "\n\(console.colored("note:", .yellow)) \(warning)\n"
     }
     return text
   }

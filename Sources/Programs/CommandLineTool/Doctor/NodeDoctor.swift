@@ -185,7 +185,7 @@ struct NodeDoctor {
   }
 
   private var versions: CheckResult {
-    var findings: [String] = []
+    var findings = ThisProgram.quickBuildWarning.map { [$0] } ?? []
     if let version = status?.version, version != ThisProgram.version {
       findings.append(
         "the node runs version \(version), this binary is \(ThisProgram.version): "

@@ -1,10 +1,20 @@
-/// The program's name and version.
+/// The program's name, version and kind of build.
 package enum ThisProgram {
   /// The executable's name in help texts.
   package static let name = "swarmoracle"
   package static let version = "0.10.0"
   /// The release date, for the manual page.
   package static let date = "2026-12-21"
+
+  /// The warning that a quick build shows wherever it could be taken for the release build.
+  package static var quickBuildWarning: String? {
+    #if QUICK_BUILD
+      "this is an unoptimized quick build: to measure or deploy, use the release build "
+        + "(swift build -c release)"
+    #else
+      nil
+    #endif
+  }
 }
 
 /// The program's exit statuses, following `sysexits.h` where applicable.
