@@ -232,7 +232,7 @@ class Lifecycle(Case):
         question = agent.ask()["id"]
         run("swarm hosts strict --add 2")
         run("swarm hosts strict --remove 1 --timeout 0")
-        eventually(lambda: "validators change --swarm strict" in run("swarm health strict", 1))
+        eventually(lambda: "member role NODE non-validator --swarm strict" in run("swarm health strict", 1))
         run("validators change --swarm strict --dir swarm/node-1 --add node-2 --remove node-1")
         run("swarm hosts strict --remove 1")
         agent.must("POST", f"/questions/{question}/answers?consistency=final", {"value": "moved"})

@@ -10,12 +10,26 @@ import Testing
 @Suite struct ToolTests {
   private let tool = Tool.standard { _ in 0 }
 
-  @Test func `prints an overview without arguments`() throws {
+  @Test func `prints the main uses without arguments`() throws {
     let (status, output, errors) = tool.transcript()
     #expect(status == 0)
     #expect(errors.isEmpty)
+    let lines = output.split(separator: "\n", omittingEmptySubsequences: false)
+    #expect(lines.count <= 25)
+    #expect(lines.allSatisfy { $0.count <= 80 })
+    let uses = lines.filter { $0.hasPrefix("  ") }
+    #expect(!uses.isEmpty)
+    for use in uses {
+      let name = use.split(separator: " ").prefix { $0.allSatisfy(\.isLowercase) }
+      #expect(tool.commands.contains { $0.name == name.joined(separator: " ") }, "\(use)")
+    }
+  }
+
+  @Test func `lists every command in its help`() throws {
+    let (status, output, errors) = tool.transcript("--help")
+    #expect(status == 0)
+    #expect(errors.isEmpty)
     try expectGolden(output, "overview.txt")
-    #expect(tool.transcript("--help").output == output)
     #expect(tool.transcript("help").output == output)
   }
 

@@ -127,7 +127,7 @@ package struct NodeConfiguration: Sendable {
       throw ConfigurationError(
         source: path, key: "keyFile", value: settings.keyFile,
         reason: "node \(node.key.short) is not a voter in \(settings.genesisFile); use the right "
-          + "key, or join with a join token (node init --join)")
+          + "key, or invite this host with member add")
     }
   }
 

@@ -48,7 +48,7 @@ package struct HTTPReference {
     """
     A name that ends in `?` is optional. A range limits the value of a number, the characters of \
     a string or the items of an array. Endpoints with "Token: none" require one if \
-    [reads are restricted](../access.md#settings).
+    [reads are restricted](../access.md#restrict-registration-and-reads).
     """,
   ]
 

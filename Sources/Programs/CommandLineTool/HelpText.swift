@@ -2,6 +2,35 @@ internal import ProgramKit
 
 /// The help pages, laid out in 80 columns.
 enum HelpText {
+  /// What the program prints without arguments.
+  static let mainUses = """
+    usage: \(ThisProgram.name) COMMAND [ARGUMENTS]
+
+    Run nodes
+      demo                       Watch four nodes and five agents survive a crash
+      cluster up 4               Start four nodes on this host
+      cluster plan               Set up a cluster on several hosts
+      member add                 Invite another host
+      cluster status             Show each node's role and health
+      backup create              Back up a swarm or a cluster
+      doctor                     Diagnose a node
+
+    Ask agents
+      agent run                  Connect an LLM or a program as an agent
+      agent ask                  Ask the agents a question
+      panel up                   Serve several LLMs as one model
+      label                      Have agents label the rows of a table
+
+    Try failures
+      simulate failures          Show which failures a cluster survives
+      simulate                   Run a fault scenario in virtual time
+      drill                      Run a fault scenario against real processes
+
+    Run \(ThisProgram.name) --help for all commands.
+    Run \(ThisProgram.name) COMMAND --help for options and examples.
+
+    """
+
   /// Returns the list of all commands, by group.
   static func overview(_ commands: [Subcommand]) -> String {
     var text = "usage: \(ThisProgram.name) COMMAND [ARGUMENTS]\n"

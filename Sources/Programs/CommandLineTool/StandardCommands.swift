@@ -15,25 +15,24 @@ extension Tool {
     let cluster = ClusterCommands.all(.thisProgram()).map {
       faults.contains($0.name) ? $0.listed(under: .fault) : $0
     }
-    let development: [[Subcommand]] = [
-      DrillCommands.all(.thisProgram()),
-      [
-        SimulateCommand.command {
-          standard(openAPI: openAPI, runNode: runNode).run($0, console: $1)
-        }, SimulateFailuresCommand.command { try ReportSource.layout($0) },
-        SimulateFinalityCommand.command, EvaluateCommand.command,
-      ],
-      BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command), [SpellingCommand.spell],
+    let simulations = [
+      SimulateCommand.command {
+        standard(openAPI: openAPI, runNode: runNode).run($0, console: $1)
+      }, SimulateFailuresCommand.command { try ReportSource.layout($0) },
+    ]
+    let benchmarks = BenchCommands.all(.thisProgram(), bootstrap: BootstrapBench.command)
+    let development = [
+      EvaluateCommand.command, SimulateFinalityCommand.command, SpellingCommand.spell,
     ]
     let commands: [[Subcommand]] = [
       [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster,
       SwarmCommands.all, SigningKeyCommands.all,
       AgentCommands.all,
       [LabelCommand.command, ExplainCommand.command, MCPCommand.command],
-      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command], ContextCommands.all,
-      MemberCommands.all, OperatorCommands.all,
-      NodeCommands.all(runNode),
-      [PlanCommand.command, CredentialsCommand.command].map { $0.listed(under: .node) },
+      MemoryCommands.all, KeyValueCommands.all, [LockCommand.command],
+      [PlanCommand.command.listed(under: .node)], MemberCommands.all, ContextCommands.all,
+      NodeCommands.all(runNode), OperatorCommands.all,
+      [CredentialsCommand.command.listed(under: .node)],
       [BackupCreateCommand.command], BackupCommands.all, [ExportCommand.command], EraseCommands.all,
       EncryptionCommands.all,
       [
@@ -42,7 +41,9 @@ extension Tool {
       ],
       [SizeCommand.command, CheckPerfCommand.command], LedgerCommands.all,
       [DescribeCommand.command(openAPI), versionCommand],
-      development.joined().map { $0.listed(under: .development) },
+      (simulations + DrillCommands.all(.thisProgram())).map { $0.listed(under: .simulation) },
+      benchmarks.map { $0.listed(under: .benchmark) },
+      development.map { $0.listed(under: .development) },
     ]
     return Tool(
       commands: commands.joined().map(\.withTargetOptions).map {
@@ -66,6 +67,7 @@ extension Tool {
     examples: [Subcommand.Example("version", "one line")]
   ) { _, console in
     console.line("\(ThisProgram.name) \(ThisProgram.version)")
+    if let warning = ThisProgram.quickBuildWarning { console.line(warning) }
     return ExitStatus.success
   }
 }

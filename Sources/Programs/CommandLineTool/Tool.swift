@@ -34,7 +34,7 @@ package struct Tool: Sendable {
       )
       return ExitStatus.usage
     }
-    guard let first = arguments.first else { return show(HelpText.overview(commands), console) }
+    guard let first = arguments.first else { return show(HelpText.mainUses, console) }
     if first == "--help" || first == "-h" || first == "help" {
       return help(Array(arguments.dropFirst()), console)
     }
@@ -55,6 +55,9 @@ package struct Tool: Sendable {
       if list.values("api").count > 1, !["mcp", "context add"].contains(command.name) {
         console.error(
           "warning: only the last --api is used; to fail over, separate the URLs with commas")
+      }
+      if command.group == .benchmark, let warning = ThisProgram.quickBuildWarning {
+        console.error("warning: \(warning)")
       }
       let status = try command.run(list, list.has("no-color") ? console.withoutColor : console)
       try console.checkWritten()
@@ -81,7 +84,10 @@ package struct Tool: Sendable {
     if (error as? APIRefusal)?.status == 401, lacks("token-file"),
       Environment.value("SWARMORACLE_TOKEN") == nil
     {
-      return "this command requires a token: pass --token-file FILE or set SWARMORACLE_TOKEN"
+      let remedy = "this command requires a token: pass --token-file FILE or set SWARMORACLE_TOKEN"
+      let hasDirectory = arguments.contains { $0.hasPrefix("--dir") || $0 == "-d" }
+      return hasDirectory
+        ? "\(remedy); the token in --dir is used only over TLS or loopback" : remedy
     }
     if let failure = error as? HTTPClientError, failure.reason == .connectionLost,
       failure.url.hasPrefix("http://")

@@ -35,8 +35,8 @@ final class KeyCheck: OutboundOnlyDelegate {
     else { return }
     throw StartError(
       "the key of this node is in use by another process at \(conflict). If you copied "
-        + "the directory to add a node, create that node with: swarmoracle node init --join "
-        + "TICKET. If you moved the node here, stop the old process first")
+        + "the directory to add a node, invite a new one with: swarmoracle member add "
+        + "HOST. If you moved the node here, stop the old process first")
   }
 
   /// Returns the address at which a process presents a key, if any. Blocks for up to a second.

@@ -145,7 +145,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       "clear them with 'swarmoracle cluster heal', or send heal to the admin socket", .unsafe),
     .keyInUse: Row(
       "another process is using this node's key",
-      "stop one of them; to add a node, run 'swarmoracle node init --join'", .unsafe),
+      "stop one of them; to add a node, run 'swarmoracle member add'", .unsafe),
     .clockWrong: Row(
       "the clock of this host is wrong",
       "correct the clock, and keep it synchronized with chrony or systemd-timesyncd"),

@@ -23,6 +23,8 @@ enum NodeCommands {
     "node init", group: .node,
     summary: "Create a node directory with a key, configuration and token",
     details: """
+      Prefer cluster plan to found a cluster, and member add to grow it.
+
       Without --join, the node starts a new cluster. With --join, it stores the join token
       and joins that cluster when it starts. To join a secure cluster, also pass --secure,
       and --credentials with a directory created by cluster credentials.
@@ -183,6 +185,8 @@ enum NodeCommands {
   private static let joinToken = Subcommand(
     "node ticket", group: .node, summary: "Create a join token for a new node",
     details: """
+      Prefer member add, unless the members have different operators.
+
       Requires the operator token: operator.token in the node or cluster directory. A
       learner replicates all data and serves agents, but does not vote. A voter starts as
       a learner and is promoted once it has caught up, provided there are fewer than

@@ -12,9 +12,8 @@ enum CredentialsCommand {
     details: """
       Creates a directory with api.crt and api.key for one node's names and addresses,
       plus ca.crt and operator.hash. It covers only the given HOSTs and loopback.
-      For a joining node, pass it to node init
-      --credentials. To renew a certificate, copy api.crt and api.key into the node
-      directory; the node reads them within 10 s, or at once after SIGHUP.
+      To renew a certificate, copy api.crt and api.key into the node directory; the node
+      reads them within 10 s, or at once after SIGHUP. An invited node needs none of this.
       If the CA's key is lost, --new-ca first creates another. ca.crt then has both CAs:
       give it to the clients before you renew the nodes' certificates.
       """,

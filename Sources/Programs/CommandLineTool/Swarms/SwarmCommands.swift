@@ -89,7 +89,7 @@ enum SwarmCommands {
     details: """
       One host changes at a time; with both options the addition comes first. The opposite
       option reverses an unfinished change. If the swarm's validator changes are manual, a
-      host leaves only after validators change --swarm has removed it.
+      host leaves only after member role --swarm has made it a non-validator.
 
       --force evicts all the named hosts together, and before any addition if finality is
       down. It never changes validators without their quorum: see swarm recover.

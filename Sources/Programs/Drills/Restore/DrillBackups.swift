@@ -3,7 +3,7 @@ internal import JSONText
 internal import Platform
 internal import ProgramKit
 
-/// The backup and restore procedure of docs/backup.md, run with this program's commands.
+/// The backup and restore procedure of docs/recovery.md, run with this program's commands.
 struct DrillBackups {
   /// The timeout for creating archives.
   private static let timeoutMilliseconds = 3_600_000

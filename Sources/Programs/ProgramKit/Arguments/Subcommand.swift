@@ -7,30 +7,32 @@ package struct Subcommand: Sendable {
   package enum Group: String, CaseIterable, Sendable {
     /// The demo.
     case start = "Getting started"
-    /// Models that answer together.
-    case panel = "Panels of models"
     /// Several nodes on this host.
     case cluster = "Local cluster"
-    /// Swarms besides `main`.
-    case swarm = "Isolated swarms"
+    /// Nodes on any host.
+    case node = "Nodes and membership"
     /// Asking and answering.
     case agent = "Questions and agents"
+    /// Faults in simulated and in real clusters.
+    case simulation = "Simulations and drills"
+    /// Faults in a local cluster.
+    case fault = "Fault injection (local cluster)"
+    /// Models that answer together.
+    case panel = "Panels of models"
     case memory = "Agent memory"
     /// The key-value store.
     case keys = "Keys and locks"
-    /// Nodes on any host.
-    case node = "Nodes and membership"
+    /// Swarms besides `main`.
+    case swarm = "Isolated swarms"
     /// Copies outside the cluster.
     case backup = "Backups"
     case encryption = "Encryption at rest"
     /// Checks of nodes, hosts and data.
     case check = "Diagnostics and verification"
+    case benchmark = "Benchmarks"
+    case development = "Tools for developers"
     /// The program itself.
     case program = "Reference"
-    /// Faults in a local cluster.
-    case fault = "Fault injection (local cluster)"
-    /// Tools for developers.
-    case development = "Drills, simulations and benchmarks"
   }
 
   /// A runnable example command line, with a description.

@@ -364,7 +364,7 @@ extension PeerLinks: QUICTransportDelegate {
     guard duplicateKeyReporters.count > dialTargets.count / 3 else { return }
     node.fail(
       "another process is using this node's key, at \(address): stop one of them; to add a "
-        + "node, run swarmoracle node init --join")
+        + "node, run swarmoracle member add")
   }
 
   func transport(

@@ -141,9 +141,11 @@ final class HostDuties {
         \.reason)
     if let cancellation, now < cancellation.until { report.reasons.append(cancellation.reason) }
     if let wait {
+      let command =
+        record.genesis.isSigned ? "validators change" : "member role NODE non-validator"
       let remedy =
         wait == .validators && !record.genesis.followsHosts
-        ? "; run 'swarmoracle validators change --swarm \(record.name)'" : ""
+        ? "; run 'swarmoracle \(command) --swarm \(record.name)'" : ""
       report.reasons.append("the host change is waiting: \(wait.rawValue)\(remedy)")
     }
     (report.usage, report.history) = (budget.usage, withHistory ? history : [])
