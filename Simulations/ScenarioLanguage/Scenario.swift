@@ -4,7 +4,8 @@ internal import Records
 /// The specification of a simulation: a cluster, its environment, its clients and its faults.
 ///
 /// `ScenarioLanguage` describes runs and executes none, so that the simulator and drills can share
-/// it. Nodes are counted from 0 here and from 1 in the text form; see `docs/simulation.md`.
+/// it. Nodes are counted from 0 here and from 1 in the text form; see
+/// `docs/reference/scenarios.md`.
 package struct Scenario: Sendable {
   /// Network conditions.
   package struct Network: Sendable {

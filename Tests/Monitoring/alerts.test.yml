@@ -46,7 +46,7 @@ tests:
           - exp_labels: {severity: warning, instance: c, state: backup-late}
             exp_annotations:
               summary: c has not backed up recent writes
-              description: Its health conditions give the cause; see docs/backup.md.
+              description: Its health conditions give the cause; see docs/recovery.md.
       - {eval_time: 9m, alertname: SwarmOracleTrouble, exp_alerts: []}
       - eval_time: 11m
         alertname: SwarmOracleTrouble

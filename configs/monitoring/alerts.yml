@@ -37,7 +37,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has not backed up recent writes'
-          description: Its health conditions give the cause; see docs/backup.md.
+          description: Its health conditions give the cause; see docs/recovery.md.
 
       - alert: SwarmOracleSwarmAtRisk
         expr: max by (job, swarm, problem) (swarmoracle_protection_problem) == 1

@@ -1,4 +1,4 @@
-# docs/kubernetes.md explains these values.
+# docs/reference/containers.md explains these values.
 
 # The node image, with its tag or digest.
 image: ""
