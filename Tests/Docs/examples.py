@@ -66,6 +66,16 @@ def python(page, expected, count=None):
     assert expected in run(sys.executable, "-c", source), (page, expected)
 
 
+def readme():
+    """Runs the README's blocks for nodes and the simulator. Other stages run its builds, panel and labelling."""
+    shell = [body for language, body in blocks("README.md") if language == "sh"]
+    for command, expected in ("cluster up", "3 nodes stopped"), ("cluster plan", "member add"), ("simulate", "PASS"):
+        [body] = [body for body in shell if body.startswith(f"swarmoracle {command}")]
+        assert expected in run("bash", "-euc", body), body
+    assert "<svg" in pathlib.Path(directory, "partition.html").read_text()
+    run("rm", "-r", "swarm", "plan")
+
+
 def labelling():
     [(_, table), (_, setup), *_] = blocks("docs/labelling.md")
     pathlib.Path(directory, "tickets.csv").write_text(table)
@@ -82,6 +92,7 @@ def in_order(page, expected):
 
 BASE = free_base()
 try:
+    readme()
     tutorial()
     run("swarmoracle", "cluster", "up", "4", "--detach")
     python("README.md", "CONSENSUS no")

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the tutorial, and the Python examples of the README and the manual.
+# Runs the tutorial, and the examples of the README and the manual.
 #
 #   Tests/Docs/examples.sh [EXECUTABLE]      default: .build/release/swarmoracle
 #
