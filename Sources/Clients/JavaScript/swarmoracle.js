@@ -69,6 +69,8 @@ const undecided = ["OPEN", "OPENING", "DEBATING"];
 const notSent = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "UND_ERR_CONNECT_TIMEOUT"];
 // The key files of the agents that this process has registered, by token, so that a token selects its key.
 const registeredKeys = new Map();
+// Marks the errors of every copy of this module.
+const errorMark = Symbol.for("swarmoracle.error");
 
 /** The error of a failed call. `kind` is the last part of the problem's type, such as
  * "already-answered"; "unreachable" when no node responded, "closed" when the client was closed. */
@@ -78,6 +80,15 @@ export class SwarmOracleError extends Error {
     this.name = "SwarmOracleError";
     this.kind = kind;
     Object.assign(this, members);
+  }
+
+  get [errorMark]() {
+    return true;
+  }
+
+  // Copies of this module may share the folder `signing`, which knows only one of their classes.
+  static [Symbol.hasInstance](value) {
+    return this === SwarmOracleError ? value?.[errorMark] === true : super[Symbol.hasInstance](value);
   }
 }
 

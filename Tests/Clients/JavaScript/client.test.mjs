@@ -278,3 +278,15 @@ test("writes at the same time are both remembered", () => {
   assert.equal(joined(one, "lMSN823muBQ.h9.r568"), `${one.slice(0, -1)}8`);
   assert.deepEqual([joined(undefined, "h3"), joined("h3", "z9.h1")], ["h3", "z9.h1"]);
 });
+
+test("two copies of the module recognize each other's errors", async () => {
+  const copy = await import("../../../Sources/Clients/JavaScript/swarmoracle.js?copy");
+  class Special extends SwarmOracleError {}
+  const [theirs, special] = [new copy.SwarmOracleError("closed", ""), new Special("closed", "")];
+  special.name = "Special";
+  assert.ok(theirs instanceof SwarmOracleError && special instanceof copy.SwarmOracleError);
+  assert.ok(special instanceof Special && !(theirs instanceof Special));
+  for (const other of [null, undefined, "closed", new Error(), { ...theirs }]) {
+    assert.ok(!(other instanceof SwarmOracleError));
+  }
+});
