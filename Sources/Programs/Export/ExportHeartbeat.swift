@@ -17,8 +17,10 @@ struct ExportHeartbeat: Sendable {
   func report() throws {
     try withAnyNode(of: connect()) { node in
       let isRegistered = entry(in: try node.get("/v1/ledger/retention")) != nil
-      // Retention waits for an exporter only once its registration is final.
-      try report(to: node, consistency: isRegistered ? "quorum" : "final")
+      try report(to: node, consistency: "quorum")
+      // Retention sees a registration only once it is final. During a stall of finality this
+      // write is refused, and the one above becomes final afterwards.
+      if !isRegistered { try report(to: node, consistency: "final") }
     }
   }
 
