@@ -123,7 +123,7 @@ enum AgentCommands {
       .value("forfeit", "FRACTION", "fraction of its stake that a wrong answer loses (default: 0)"),
       .value("close-after-answers", "N", "close the question once it has N answers"),
       .value(
-        "respondents", "AGENTS", "IDs of the only agents that may answer, separated by commas"),
+        "respondents", "AGENTS", "comma-separated names or IDs of the only agents that may answer"),
       .value("tag", "TEXT", "a tag by which lists can be filtered; may be repeated"),
       .flag("limit-newcomers", "limit the total weight of agents without a track record"),
       .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
@@ -326,7 +326,11 @@ enum AgentCommands {
     guard !names.contains("") else {
       throw UsageError("--respondents has an empty entry: expected agents, separated by commas")
     }
-    return try names.map { try client.agentID(String($0)) }
+    // IDs need no list of all agents.
+    let areIDs = names.allSatisfy { (try? IDPrefix(String($0), of: "agent")) != nil }
+    return try areIDs
+      ? names.map { try client.agentID(String($0)) }
+      : client.agents(named: names.map(String.init)).map(\.id)
   }
 
   /// Parses a numeric option without rounding it.

@@ -134,28 +134,7 @@ enum LabelCommand {
     guard (1...agentsMax).contains(names.count) else {
       throw UsageError("--respondents has \(names.count) agents: expected 1 to \(agentsMax)")
     }
-    var candidates: [[LabelRun.Agent]] = names.map { _ in [] }
-    try client.forEachPage(of: "agents", at: "/v1/agents") { page in
-      for json in page {
-        let agent = LabelRun.Agent(
-          id: try json.id(of: "an agent"), name: json["name"]?.string ?? "")
-        for (index, name) in names.enumerated() {
-          let isID = name.count >= 8 && agent.id.hasPrefix(name.lowercased())
-          if isID || agent.name == name { candidates[index].append(agent) }
-        }
-      }
-      return true
-    }
-    let agents = try zip(names, candidates).map { name, found in
-      guard found.count < 2 else {
-        let ids = found.prefix(5).map(\.id).joined(separator: ", ")
-        throw WorkFailure("\(found.count) agents are named \(name); give one of their IDs: \(ids)")
-      }
-      guard let agent = found.first else {
-        throw WorkFailure("no agent is named \(name); start it first, or see 'agent list agents'")
-      }
-      return agent
-    }
+    let agents = try client.agents(named: names).map { LabelRun.Agent(id: $0.id, name: $0.name) }
     guard Set(agents.map(\.id)).count == agents.count else {
       throw UsageError("--respondents names an agent twice")
     }

@@ -69,6 +69,31 @@ extension APIClient {
   /// The complete id of an agent, from an id or a unique prefix.
   package func agentID(_ text: String) throws -> String { try id(text, of: "agent") }
 
+  /// The agent for each of `names`, which may also be the first eight or more digits of an id.
+  package func agents(named names: [String]) throws -> [(id: String, name: String)] {
+    var candidates: [[(id: String, name: String)]] = names.map { _ in [] }
+    try forEachPage(of: "agents", at: "/v1/agents") { page in
+      for json in page {
+        let agent = (id: try json.id(of: "an agent"), name: json["name"]?.string ?? "")
+        for (index, name) in names.enumerated() {
+          let isID = name.count >= 8 && agent.id.hasPrefix(name.lowercased())
+          if isID || agent.name == name { candidates[index].append(agent) }
+        }
+      }
+      return true
+    }
+    return try zip(names, candidates).map { name, found in
+      guard found.count < 2 else {
+        let ids = found.prefix(5).map(\.id).joined(separator: ", ")
+        throw WorkFailure("\(found.count) agents are named \(name); give one of their IDs: \(ids)")
+      }
+      guard let agent = found.first else {
+        throw WorkFailure("no agent is named \(name); start it first, or see 'agent list agents'")
+      }
+      return agent
+    }
+  }
+
   private func id(_ text: String, of noun: String) throws -> String {
     let prefix: IDPrefix
     do {
