@@ -43,6 +43,18 @@ def setUpModule():
     APIS.update(enumerate((node["api"] for node in run_cluster(CLUSTER, "up", "--detach")), 1))
 
 
+class ClosedRegistration(unittest.TestCase):
+    def test_the_operator_registers_new_models_but_no_stored_token(self):
+        models = f"agent run --once --api {APIS[CLOSED]} --openai-url http://127.0.0.1:1 --model ada --model bob"
+        run(f"{models} --category creative --token-file swarm/operator.token")
+        run(f"{models} --category creative")
+        run(f"agent register --name asker --save asker.token --api {APIS[CLOSED]} --token-file swarm/operator.token")
+        run(f"agent ask Why? --respondents ada,bob --api {APIS[CLOSED]} --token-file asker.token")
+        Path(WORK.name, "agents/ada.token").write_text("so_" + "1" * 64)
+        with self.assertRaisesRegex(AssertionError, "delete the token file of ada"):
+            run(f"{models} --category creative --token-file swarm/operator.token")
+
+
 class Caller:
     """A token, or none, in a swarm at a node."""
 

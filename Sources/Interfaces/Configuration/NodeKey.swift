@@ -42,7 +42,8 @@ package struct OperatorToken: Sendable {
   package static let fileName = "operator.token"
   /// The default name of a file that has only the token's hash.
   package static let hashFileName = "operator.hash"
-  private static let prefix = "so_operator_"
+  /// The start of every operator token.
+  package static let prefix = "so_operator_"
   private static let hashPrefix = "blake2b:"
 
   /// The token as sent in `Authorization: Bearer …`.

@@ -20,8 +20,9 @@ enum AgentRun {
 
       With --openai-url, queries LLMs at any server that implements POST
       /v1/chat/completions, such as llama.cpp, Ollama, vLLM, LM Studio or OpenAI. Each
-      model registers as a separate agent and keeps its token in ./agents. The API key
-      is read from a file or a variable; for https:// the default is OPENAI_API_KEY.
+      model registers as a separate agent and keeps its token in ./agents. If registration
+      is closed, pass the operator token for the first run. The API key is read
+      from a file or a variable; for https:// the default is OPENAI_API_KEY.
       Use --panel FILE for agents that differ in more than the model. The agents also
       debate. With --join they serve only that panel, and OPENAI_API_KEY goes only to
       api.openai.com.

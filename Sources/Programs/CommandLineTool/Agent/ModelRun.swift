@@ -49,7 +49,8 @@ struct ModelRun {
     panelName = try arguments.value("join").map { try PanelHome($0, in: ".").name }
     let file = try ModelRun.file(arguments, at: arguments.value("panel"))
     let count = file.entries.map(\.count).reduce(0, +)
-    guard count == 1 || arguments.value("token-file") == nil else {
+    let isOperator = ModelRun.operatorToken(arguments) != nil
+    guard count == 1 || isOperator || arguments.value("token-file") == nil else {
       throw UsageError(
         "--token-file identifies one agent, but \(count) would run; omit it so that each "
           + "registers itself")
@@ -215,8 +216,15 @@ struct ModelRun {
     return model
   }
 
-  /// Returns the settings of an existing agent if a token is passed, otherwise of one that
-  /// registers itself.
+  /// Returns the command's token if it is the operator's, which can register agents but not answer.
+  private static func operatorToken(_ arguments: ArgumentList) -> String? {
+    // An unreadable token is reported if an agent needs it.
+    let token = try? APIOptions.tokenOrOperator(arguments)
+    return token?.hasPrefix(OperatorToken.prefix) == true ? token : nil
+  }
+
+  /// Returns the settings of an existing agent if its token is passed, otherwise of one with a
+  /// token file in `--tokens`.
   private static func agent(
     _ member: Member, _ breaker: ModelBreaker, isOnlyAgent: Bool, _ arguments: ArgumentList,
     _ console: Console
@@ -225,7 +233,8 @@ struct ModelRun {
     let stem = Files.resolve(member.file, in: directory)
     let clientSettings: QuestionClient.Settings
     var registration: ProgramKit.AgentRegistration?
-    if isOnlyAgent, !isPanel || arguments.has("token-file"),
+    let registrarToken = operatorToken(arguments)
+    if isOnlyAgent, registrarToken == nil, !isPanel || arguments.has("token-file"),
       let token = try APIOptions.token(arguments)
     {
       clientSettings = try AgentRun.clientSettings(
@@ -233,13 +242,25 @@ struct ModelRun {
     } else {
       // Commit-reveal questions wait for every agent with the `answer` capability, so panel
       // members, which never answer them, do not get it.
-      let identity = try ProgramKit.AgentRegistration(
+      let (identity, isNew) = try ProgramKit.AgentRegistration(
         member.name, summary, isPanel ? "ask" : "answer"
       )
-      .keeping(tokenIn: stem + ".token").registration
+      .keeping(tokenIn: stem + ".token")
       clientSettings = try AgentRun.clientSettings(
         arguments, token: identity.token, tokenFile: stem + ".token", console)
       registration = identity
+      // The operator never registers a stored token: it may be one that was replaced.
+      if isNew, let registrarToken {
+        do {
+          let id = try APIOptions.client(
+            arguments, token: registrarToken, positions: clientSettings.positions
+          ).register(identity, level: clientSettings.consistency)
+          console.error("\(member.name): registered as agent \(id)")
+        } catch {
+          console.error(
+            "\(member.name): the operator cannot register it, so it tries itself: \(error)")
+        }
+      }
     }
     var settings = ModelAgent.Settings(
       name: member.name, nodes: clientSettings, model: member.model, breaker: breaker)

@@ -90,12 +90,13 @@ struct PlanInstructions {
         + " && systemctl enable --now swarmoracle@\(name)"
       return "\(source)ssh root@\(host.name) '\(command)'" + (isArchive ? " <\(archive)" : "")
     }
+    let key = plan.isEncrypted ? " and its master key" : ""
     return """
       On hosts with the package installed, these commands copy and start each node:
 
       \(lines.joined(separator: "\n"))
 
-      Otherwise, copy each directory to its host and start it there:
+      Otherwise, copy each directory\(key) to its host and start it there:
       \(ThisProgram.name) node start --dir node-1
       """
   }

@@ -58,13 +58,13 @@ package final class QuestionClient {
       do {
         let reply = try client.post(path, agent.body, key: "agent-run")
         return (try reply.id(of: "the registration"), true)
-      } catch let denial as APIRefusal where denial.status == 401 {
+      } catch let denial as APIRefusal where denial.status == 401 || denial.status == 403 {
         // Callers respond to 401 by registering again, which would loop forever.
         throw APIRefusal(
           status: 403, kind: denial.kind,
           detail:
-            "\(denial.detail); ask the operator to register \(agent.name) with agent register "
-            + "--save, and use the saved file as its token file")
+            "\(denial.detail); delete the token file of \(agent.name), and then pass the operator "
+            + "token, or put a file from the operator's agent register --save in its place")
       }
     }
   }
