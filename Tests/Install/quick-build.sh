@@ -42,6 +42,7 @@ for _ in 1 2; do
 done
 step 'the demo beside two busy loops' configs/demo
 kill "${busy_loops[@]}"
+busy_loops=()
 
 step version "$program" version
 warns
@@ -52,7 +53,8 @@ refuses 'unoptimized quick build' doctor "$cluster"
 step 'it stops' "$program" cluster down --dir "$cluster"
 
 release_seconds="$(cpu_seconds swift build -c release --product swarmoracle)"
-step 'the release build has no warning' sh -c '! .build/release/swarmoracle version | grep unoptimized'
+step 'the release build has no warning' \
+  sh -c '! .build/release/swarmoracle version | grep unoptimized'
 printf 'CPU time: quick build %d s, release build %d s (%d %%, at most %d %%)\n' \
   "$quick_seconds" "$release_seconds" "$((100 * quick_seconds / release_seconds))" "$percent_max"
 [ "$((100 * quick_seconds))" -le "$((percent_max * release_seconds))" ]
