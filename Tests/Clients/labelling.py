@@ -244,10 +244,17 @@ class Command(Case):
         self.assertEqual([{name: row[name] for name in given} for row, given in zip(written, rows, strict=True)], rows)
         self.assertEqual([row["answer"] for row in written], ["spam", None, None, "ham"])
 
+    def test_a_quoted_cell_of_a_tab_separated_file_may_span_lines(self):
+        self.serve(*AGENTS)
+        (self.home / "job.csv").write_bytes(b'id\ttext\n1\t"An offer\nfor you"\n2\tHello\n')
+        self.label("job.csv")
+        self.assertEqual([row["text"] for row in self.output(delimiter="\t")], ["An offer\nfor you", "Hello"])
+
     def test_a_file_that_would_be_misread_is_refused(self):
         for content, reason in [
             (b"id,body\n1,hello\n2,Text\n3,more\n", "needs the columns text"),
             (b"text,text\na,b\n", "several columns"),
+            (b'id\ttext\n1\t"An offer\n2\tHello\n3\tA screen of 5"\n', "would swallow the next rows"),
             ("text\n我的包裹迟到了\n".encode("gb2312"), "save it as CSV UTF-8"),
         ]:
             (self.home / "job.csv").write_bytes(content)

@@ -53,6 +53,7 @@ struct LabelTable {
     separator = String(UnicodeScalar(reader.separator))
     if header.count == 1 { reader.ignoreSeparators() }
     reader.isVerbatim = true
+    if separator == "\t", header.count > 1 { try Self.checkQuotes(in: reader, width: header.count) }
     source = .separated(reader, titles: header)
     addedTitles = Self.distinct(titles, from: header)
     // A file in any other encoding came from a spreadsheet, which needs the mark to read UTF-8.
@@ -125,6 +126,25 @@ struct LabelTable {
     guard runs.contains(where: { $0.count >= 4 && String(validating: $0, as: UTF8.self) == nil })
     else { return }
     throw ConfigurationError(source: path, reason: "its encoding is unknown; save it as CSV UTF-8")
+  }
+
+  /// Refuses a tab-separated file in which a quoted cell spans lines that are complete rows. Many
+  /// writers of such files do not escape quotes, so two stray ones would merge the rows between.
+  private static func checkQuotes(in reader: TableReader, width: Int) throws {
+    var reader = reader
+    while true {
+      let row: TableReader.Row?
+      // The pass that labels the rows reports their faults.
+      do { row = try reader.next() } catch { continue }
+      guard let row else { return }
+      let lines = row.fields.joined(separator: "\t").utf8.split(separator: UInt8(ascii: "\n"))
+      let tabCounts = lines.map { line in line.count { $0 == UInt8(ascii: "\t") } }
+      guard lines.count > 1, tabCounts.allSatisfy({ $0 == width - 1 }) else { continue }
+      throw reader.refusal(
+        line: row.line,
+        "a quote starts a cell that would swallow the next rows; save the file as CSV or JSON Lines"
+      )
+    }
   }
 
   private static func text(of cell: JSONValue) -> String {
