@@ -2,7 +2,7 @@ internal import ProgramKit
 
 /// The help pages, laid out in 80 columns.
 enum HelpText {
-  /// What the program prints without arguments.
+  /// The usage summary, shown if there are no arguments.
   static let mainUses = """
     usage: \(ThisProgram.name) COMMAND [ARGUMENTS]
 

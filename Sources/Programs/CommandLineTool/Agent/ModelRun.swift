@@ -49,8 +49,8 @@ struct ModelRun {
     panelName = try arguments.value("join").map { try PanelHome($0, in: ".").name }
     let file = try ModelRun.file(arguments, at: arguments.value("panel"))
     let count = file.entries.map(\.count).reduce(0, +)
-    let isOperator = ModelRun.operatorToken(arguments) != nil
-    guard count == 1 || isOperator || arguments.value("token-file") == nil else {
+    let registrarToken = ModelRun.operatorToken(arguments)
+    guard count == 1 || registrarToken != nil || arguments.value("token-file") == nil else {
       throw UsageError(
         "--token-file identifies one agent, but \(count) would run; omit it so that each "
           + "registers itself")
@@ -63,7 +63,8 @@ struct ModelRun {
         ?? (arguments.has("join") ? ModelBreaker(backoff: Self.hangBackoff) : ModelBreaker())
       breakers[member.model.source] = breaker
       return try ModelRun.agent(
-        member, breaker, isOnlyAgent: members.count == 1, arguments, console)
+        member, breaker, isOnlyAgent: members.count == 1, registrarToken: registrarToken, arguments,
+        console)
     }
     isOnce = arguments.has("once")
     report = AgentRunLog(console, retriesForever: !isOnce)
@@ -219,21 +220,20 @@ struct ModelRun {
   /// Returns the command's token if it is the operator's, which can register agents but not answer.
   private static func operatorToken(_ arguments: ArgumentList) -> String? {
     // An unreadable token is reported if an agent needs it.
-    let token = try? APIOptions.tokenOrOperator(arguments)
-    return token?.hasPrefix(OperatorToken.prefix) == true ? token : nil
+    guard let token = try? APIOptions.tokenOrOperator(arguments) else { return nil }
+    return token.hasPrefix(OperatorToken.prefix) ? token : nil
   }
 
   /// Returns the settings of an existing agent if its token is passed, otherwise of one with a
   /// token file in `--tokens`.
   private static func agent(
-    _ member: Member, _ breaker: ModelBreaker, isOnlyAgent: Bool, _ arguments: ArgumentList,
-    _ console: Console
+    _ member: Member, _ breaker: ModelBreaker, isOnlyAgent: Bool, registrarToken: String?,
+    _ arguments: ArgumentList, _ console: Console
   ) throws -> ModelAgent.Settings {
     let (isPanel, directory) = (arguments.has("join"), arguments.value("tokens") ?? "agents")
     let stem = Files.resolve(member.file, in: directory)
     let clientSettings: QuestionClient.Settings
     var registration: ProgramKit.AgentRegistration?
-    let registrarToken = operatorToken(arguments)
     if isOnlyAgent, registrarToken == nil, !isPanel || arguments.has("token-file"),
       let token = try APIOptions.token(arguments)
     {
