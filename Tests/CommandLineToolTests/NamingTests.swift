@@ -13,7 +13,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
   private let node: ScriptedNode
 
   init() throws {
-    let list = #"[{"id":"\#(first)","text":"one","kind":"fact"},{"id":"\#(second)","name":"two"}]"#
+    let list = #"[{"id":"\#(first)","text":"one","kind":"fact"},{"id":"\#(second)","name":"cafe"}]"#
     node = try ScriptedNode { _ in
       (200, #"{"questions":\#(list),"agents":\#(list),"memories":\#(list),"forgotten":3}"#)
     }
@@ -24,8 +24,9 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     #expect(node.calls == ["POST /v1/questions/\(first)/close"])
   }
 
-  @Test func `name the respondents of a question`() {
-    #expect(node.run("agent ask Why? --respondents \(first),aaaa2").status == 0)
+  @Test(arguments: [second, "aaaa2222", "cafe"])
+  func `name the respondents of a question`(respondent: String) {
+    #expect(node.run("agent ask Why? --respondents \(first),\(respondent)").status == 0)
     let body = node.server.requests.last?.body ?? ""
     #expect(body.contains(#""respondents":["\#(first)","\#(second)"]"#), "\(body)")
     #expect(node.run("agent ask Why? --respondents ,").status == 64)

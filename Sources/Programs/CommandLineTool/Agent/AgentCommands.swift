@@ -326,11 +326,10 @@ enum AgentCommands {
     guard !names.contains("") else {
       throw UsageError("--respondents has an empty entry: expected agents, separated by commas")
     }
-    // IDs need no list of all agents.
-    let areIDs = names.allSatisfy { (try? IDPrefix(String($0), of: "agent")) != nil }
-    return try areIDs
-      ? names.map { try client.agentID(String($0)) }
-      : client.agents(named: names.map(String.init)).map(\.id)
+    // Complete IDs need no list of all agents. Fewer hexadecimal digits may be a name, like `cafe`.
+    let ids = names.compactMap { (try? IDPrefix(String($0), of: "agent"))?.uuid }
+    if ids.count == names.count { return ids }
+    return try client.agents(named: names.map(String.init)).map(\.id)
   }
 
   /// Parses a numeric option without rounding it.
