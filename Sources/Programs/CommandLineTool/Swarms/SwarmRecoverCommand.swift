@@ -81,10 +81,19 @@ struct SwarmRecoverCommand {
     }
     let installer = try SwarmInstaller(
       arguments.value("as") ?? name, protects: true, arguments, console)
-    return try TemporaryDirectory.withExclusive("recovering", in: installer.node.directory) {
+    let status = try TemporaryDirectory.withExclusive("recovering", in: installer.node.directory) {
       try installer.install(
         merge(swarm, in: $0), trust: swarm.genesis, sources: swarm.copies.map(\.directory))
     }
+    // A recovered orphan is no longer a health condition, so nothing else mentions its files.
+    let hasOrphans = swarm.copies.contains { $0.state == .orphaned }
+    if status == ExitStatus.success, hasOrphans, !isCopy {
+      console.error(
+        "the orphaned files stay, and erasures do not reach them; check the swarm, then run "
+          + "'\(ThisProgram.name) swarm purge \(name) --orphaned --dir DIR' for each node that has them"
+      )
+    }
+    return status
   }
 
   private func checkOptions(isMain: Bool) throws {

@@ -166,6 +166,7 @@ struct FeatureLoad {
       try context.command([
         "swarm", "recover", writes.swarm.name, "--dir", directory, "--from", directory, "--apply",
       ])
+      try context.command(["swarm", "purge", writes.swarm.name, "--orphaned", "--dir", directory])
       writes.loseRaftLog()
     }
     try retry { try SwarmWrites(writes.swarm, level: "final").write(through: 0) }
