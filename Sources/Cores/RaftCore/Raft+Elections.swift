@@ -6,6 +6,9 @@ internal import Records
 /// could win a term twice.
 struct Candidacy: Sendable {
   let start: Instant
+  let request: RaftMessage.Body
+  /// The time at which `request` is sent again; `nil` after the election timeout.
+  var retransmissionDue: Instant?
   /// The other voters that have granted their vote.
   var votes: [RaftID] = []
 }
@@ -23,6 +26,7 @@ extension Raft {
   /// Forgets the leader and starts a pre-vote, if this member may campaign.
   mutating func startPreVote(at now: Instant, into effects: inout RaftEffects) {
     setLeader(nil, into: &effects)
+    candidacy?.retransmissionDue = nil
     // A vote that is still being synced cannot have been counted yet.
     let isVoteDurable = disk.term == term && disk.vote == vote
     guard isPromotable, vote == nil || isVoteDurable else {
@@ -52,13 +56,21 @@ extension Raft {
     setLeader(nil, into: &effects)
     advanceTerm(to: term + 1)
     vote = id
-    candidacy = Candidacy(start: now)
+    let (index, entryTerm) = lastDurableEntry
+    candidacy = Candidacy(
+      start: now, request: .vote(lastIndex: index, lastTerm: entryTerm, isTransfer: isTransfer))
     become(.candidate, into: &effects)
     resetElectionTimer(at: now)
-    let (index, entryTerm) = lastDurableEntry
-    let body = RaftMessage.Body.vote(
-      lastIndex: index, lastTerm: entryTerm, isTransfer: isTransfer)
-    broadcast(body, inTerm: term, into: &effects)
+    requestVotes(at: now, into: &effects)
+  }
+
+  /// Asks the voters that have not granted their vote. Votes are datagrams, and each failed campaign
+  /// doubles the timeout, so without retransmission a lossy network could stay without a leader.
+  mutating func requestVotes(at now: Instant, into effects: inout RaftEffects) {
+    guard var candidacy else { preconditionFailure("R1: a \(role) requests votes") }
+    broadcast(candidacy.request, inTerm: term, except: candidacy.votes, into: &effects)
+    candidacy.retransmissionDue = now + rankStep
+    self.candidacy = candidacy
   }
 
   /// The last durable entry. Vote requests advertise no later one, because a response can arrive
@@ -72,13 +84,12 @@ extension Raft {
   }
 
   private func broadcast(
-    _ body: RaftMessage.Body, inTerm term: UInt64, into effects: inout RaftEffects
+    _ body: RaftMessage.Body, inTerm term: UInt64, except omitted: [RaftID] = [],
+    into effects: inout RaftEffects
   ) {
     let current = configuration
-    for voter in current.voters where voter != id {
-      effects.sends.append(RaftMessage(from: id, to: voter, term: term, body: body))
-    }
-    for voter in current.outgoing where voter != id && !current.voters.contains(voter) {
+    let voters = current.voters + current.outgoing.filter { !current.voters.contains($0) }
+    for voter in voters where voter != id && !omitted.contains(voter) {
       effects.sends.append(RaftMessage(from: id, to: voter, term: term, body: body))
     }
   }
@@ -170,9 +181,11 @@ extension Raft {
       send(.voteResponse(isGranted: false), to: message.from, into: &effects)
       return
     }
+    voteDue = message.from
+    // A retransmission only repeats the response, or a deaf candidate could delay the next election.
+    guard vote == nil else { return }
     if role != .follower { becomeFollower(inTerm: term, of: nil, at: now, into: &effects) }
     vote = message.from
-    voteDue = message.from
     resetElectionTimer(at: now)
   }
 

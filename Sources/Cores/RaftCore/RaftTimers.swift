@@ -54,6 +54,7 @@ extension Raft {
       }
     case .follower, .preCandidate, .candidate:
       next = earlier(next, timers.election)
+      next = earlier(next, candidacy?.retransmissionDue)
       next = earlier(next, probeDue)
       next = earlier(next, incomingSnapshot?.deadline)
     }
@@ -156,6 +157,9 @@ extension Raft {
       }
     case .follower, .preCandidate, .candidate:
       if let due = timers.election, due <= now { startPreVote(at: now, into: &effects) }
+      if let due = candidacy?.retransmissionDue, due <= now {
+        requestVotes(at: now, into: &effects)
+      }
       if let due = probeDue, due <= now, let leader {
         timers.lastProbe = now
         send(.probe, to: leader, into: &effects)
