@@ -64,7 +64,7 @@ extension Raft {
     requestVotes(at: now, into: &effects)
   }
 
-  /// Asks the voters that have not granted their vote. Votes are datagrams, and each failed campaign
+  /// Asks the voters that have not granted their vote. Votes are datagrams, and a failed campaign
   /// doubles the timeout, so without retransmission a lossy network could stay without a leader.
   mutating func requestVotes(at now: Instant, into effects: inout RaftEffects) {
     guard var candidacy else { preconditionFailure("R1: a \(role) requests votes") }
@@ -182,7 +182,7 @@ extension Raft {
       return
     }
     voteDue = message.from
-    // A retransmission only repeats the response, or a deaf candidate could delay the next election.
+    // A retransmission only repeats the response, or a deaf candidate could delay elections.
     guard vote == nil else { return }
     if role != .follower { becomeFollower(inTerm: term, of: nil, at: now, into: &effects) }
     vote = message.from

@@ -90,8 +90,8 @@ struct SwarmRecoverCommand {
     if status == ExitStatus.success, hasOrphans, !isCopy {
       console.error(
         "the orphaned files stay, and erasures do not reach them; check the swarm, then run "
-          + "'\(ThisProgram.name) swarm purge \(name) --orphaned --dir DIR' for each node that has them"
-      )
+          + "'\(ThisProgram.name) swarm purge \(name) --orphaned --dir DIR' "
+          + "for each node that has them")
     }
     return status
   }
