@@ -22,6 +22,9 @@ final class SimulatedHosts {
   private var needsRestart: Set<Int> = []
   /// The number of active `full disk` faults by node.
   private var fillCounts: [Int: Int] = [:]
+  /// The number of slow or hung disk faults by node, until their end is recorded. The phase of an
+  /// operator's request is described once it returns, which may be after the disk has recovered.
+  private var slowdownCounts: [Int: Int] = [:]
   /// The sum of each node's clock jumps, and the part of it that has a duration.
   private var jumpMilliseconds: [Int: Int64] = [:]
   private var temporaryJumpMilliseconds: [Int: Int64] = [:]
@@ -104,7 +107,10 @@ final class SimulatedHosts {
     // A slowdown ends by itself.
     func slowDown(by latency: TimeSpan) {
       let until = fault.duration.map { min(end, SystemClock.nanoseconds + $0.nanoseconds) } ?? end
-      inject({ machine.slowdowns.append((latency.nanoseconds, until)) }, undo: {})
+      slowdownCounts[node, default: 0] += 1
+      inject(
+        { machine.slowdowns.append((latency.nanoseconds, until)) },
+        undo: { self.slowdownCounts[node]? -= 1 })
     }
     switch fault.kind {
     case .corrupt:
@@ -174,7 +180,7 @@ final class SimulatedHosts {
 
   private func isImpaired(_ node: Int) -> Bool {
     let machine = machines[node]
-    let isSlow = machine.slowdowns.contains { $0.until > SystemClock.nanoseconds }
+    let isSlow = slowdownCounts[node, default: 0] > 0
     let hasDiskFault =
       isSlow || machine.freeBytes != nil || machine.failsNextSync || machine.hasFailed
     let hasBadData = corruptFiles[node] != nil || needsRestart.contains(node)
