@@ -186,6 +186,7 @@ let cores: [Target] = [
 ]
 
 let adapters: [Target] = [
+  module("JSONSchema", in: "Adapters", ["JSONText"]),
   module("Reactor", in: "Adapters", ["CPlatform", "Platform"]),
   module("Platform", in: "Adapters", ["CPlatform", "Crypto"]),
   module("ModelDisk", in: "Adapters", ["Platform", "Primitives"]),
@@ -305,9 +306,9 @@ let interfaces: [Target] = [
   module(
     "PanelService", in: "Interfaces",
     [
-      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "HandlerKit", "JSONText",
-      "MemoryService", "Operations", "PanelCore", "Primitives", "ProofFiles", "Records", "Replies",
-      "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
+      "AnswerCore", "ControlCore", "Crypto", "ExecutionCore", "HandlerKit", "JSONSchema",
+      "JSONText", "MemoryService", "Operations", "PanelCore", "Primitives", "ProofFiles", "Records",
+      "Replies", "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState", "Wire",
     ]),
   module(
     "EventService", in: "Interfaces",
@@ -373,7 +374,7 @@ let clients: [Target] = [
     "SwarmOracleClient", in: "Clients",
     [
       "JSONText", "HTTPClient", "Platform", "Primitives", "Crypto", "AnswerCore", "Operations",
-      "PanelCore", "ProofFiles", "Records", "Replies", "Wire",
+      "PanelCore", "ProofFiles", "Records", "Replies", "Wire", "JSONSchema",
     ])
 ]
 
@@ -515,6 +516,7 @@ let testTargets: [Target] = [
   tests("MerkleTests", ["Primitives", "Crypto", "Merkle", "CSodium"]),
   tests(
     "RecordsTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records"], exclude: ["Golden"]),
+  tests("JSONSchemaTests", ["JSONSchema", "JSONText"]),
   tests("JSONTextTests", ["Primitives", "JSONText"]),
   tests("GraphQLTextTests", ["JSONText", "GraphQLText"], exclude: ["Golden"]),
   tests("CausalClocksTests", ["Primitives", "Records", "CoreKit", "CausalClocks"]),

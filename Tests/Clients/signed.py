@@ -23,20 +23,42 @@ from pathlib import Path
 
 import swarmoracle
 from local_cluster import PROGRAM, eventually
-from mock_models import Models, run
+from mock_models import CITIES, Models, run
 from nacl.signing import SigningKey
 from swarmoracle import Inconclusive, Model, SwarmOracle, SwarmOracleError, VerificationFailure
 from swarmoracle._signing import receipts, wire
+from swarmoracle._signing.closed_fields import closed_fields
 from swarmoracle._signing.proofs import FAULTS
 
 ROOT = Path(__file__).resolve().parents[2]
 QUESTION = "Which is the capital of Australia?"
+REVIEW = {"properties": {"verdict": {"enum": ["approve", "reject"]}, "risk": {"enum": ["low", "medium", "high"]}}}
+REVIEW_CHAT = {
+    "messages": [{"role": "user", "content": "Review the change."}],
+    "response_format": {"type": "json_schema", "json_schema": {"name": "review", "schema": REVIEW}},
+}
+# No two agree on both fields, and the minority comes first.
+REVIEWS = [
+    json.dumps({"verdict": verdict, "risk": risk})
+    for verdict, risk in (("approve", "low"), ("reject", "medium"), ("reject", "high"))
+]
 
 
 class Vectors(unittest.TestCase):
     def test_the_sdk_reproduces_every_envelope_that_a_client_makes(self):
         for name in "signatures.json", "signatures-v9.json":
             self.check(json.loads((ROOT / "Tests/Vectors" / name).read_bytes()))
+
+    def test_the_sdk_spells_closed_fields_as_the_node_does(self):
+        for case in json.loads((ROOT / "Tests/Vectors/closed-fields.json").read_bytes()):
+            prompt = {
+                "response_format": {"json_schema": {"schema": case["schema"]}},
+                "tools": [{"function": {"name": "f", "parameters": case["schema"]}}],
+                "swarm": {"compare": case["compare"]},
+            }
+            self.assertEqual(closed_fields(prompt, {"content": json.dumps(case["data"])}), case["fields"], case["name"])
+            fields = closed_fields(prompt, {"toolCalls": [{"name": "f", "arguments": case["data"]}]})
+            self.assertEqual(fields, [f"f{field}" for field in case["fields"]], case["name"])
 
     def check(self, vectors):
         for case in (case for case in vectors["valid"] if case["fields"]["tag"] not in (35, 37)):
@@ -284,6 +306,20 @@ class Panels(Case):
             prompt = self.task(self.agents[0], consultation, 0).raw["texts"][0]
             self.assertEqual(json.loads(prompt["text"])["swarm"], rules, (derive, options))
 
+    def test_a_second_enum_does_not_split_the_majority(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+        consultation = self.asker.consultations.create(chat=REVIEW_CHAT).id
+        for agent, review in zip(self.agents, REVIEWS, strict=True):
+            self.task(agent, consultation, 0)
+            agent.consultations.contribute(consultation, 0, content=review)
+        for agent in self.agents:
+            self.task(agent, consultation, 1)
+            agent.consultations.contribute(consultation, 1, scores={"A": 5, "B": 5})
+        result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        self.assertEqual((result.answer.content, result.conclusive), (REVIEWS[1], True))
+        self.assertEqual(self.verifiers(result.verdict), [0, 0])
+        self.assertEqual(self.verifiers(self.asker.consultations.receipt(consultation).raw)[0], 0)
+
     def test_a_complete_synthesis_is_conclusive(self):
         consultation = self.consult("Canberra", "Sydney", "Perth", decide="synthesize")
         for agent in self.agents:
@@ -350,6 +386,23 @@ class Manual(unittest.TestCase):
             request = urllib.request.Request(f"{panel['baseUrl']}/chat/completions", json.dumps(chat).encode(), headers)
             with urllib.request.urlopen(request) as reply:
                 self.assertIs(json.load(reply)["swarm"]["conclusive"], True)
+
+    def test_a_second_enum_does_not_split_the_majority_of_models(self):
+        def respond(request):
+            is_ballot = request.get("response_format", {}).get("json_schema", {}).get("name") == "ballot"
+            review = dict(zip(CITIES, REVIEWS, strict=True))[request["model"]]
+            return {"content": json.dumps({"reasoning": "Equal.", "A": 5, "B": 5}) if is_ballot else review}
+
+        home, models = self.enterContext(tempfile.TemporaryDirectory()), self.enterContext(Models(script=respond))
+        self.addCleanup(models.shutdown)
+        self.addCleanup(run, PROGRAM, "panel", "down", "--dir", home)
+        panel = json.loads(run(PROGRAM, "panel", "up", "--signed", *models.options, "--dir", home, "-o", "json").stdout)
+        headers = {"Authorization": f"Bearer {Path(panel['keyFile']).read_text().strip()}"}
+        for rule in "vote", "adaptive":
+            chat = REVIEW_CHAT | {"model": "swarm", "swarm": {"decide": rule}}
+            request = urllib.request.Request(f"{panel['baseUrl']}/chat/completions", json.dumps(chat).encode(), headers)
+            with urllib.request.urlopen(request) as reply:
+                self.assertIn("reject", json.load(reply)["choices"][0]["message"]["content"], rule)
 
 
 class LyingNode(Case):

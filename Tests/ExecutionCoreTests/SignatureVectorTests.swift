@@ -138,7 +138,7 @@ struct SignatureVectorTests {
           "id": body.consultation.bytes, "step": body.step, "kind": body.kind.rawValue,
           "value": body.value.bytes, "scores": body.scores, "inputTokens": body.inputTokens,
           "outputTokens": body.outputTokens, "action": body.keys?.action.bytes,
-          "wording": body.keys?.wording.bytes,
+          "wording": body.keys?.wording.bytes, "fields": body.fieldBytes,
         ], body.text)
     case .panel(.resolve(let body)):
       return join(

@@ -17,7 +17,7 @@ struct SignedSwarm {
   static let agents = keys.map { AgentID(publicKey: $0.publicKey) }
   static let asker = agents[5]
   static let form = AnswerFormat(.short).lenient
-  static let signedTags = Set<UInt8>([1, 57, 93, 94, 95, 97, 98, 99]).union(25...35).union(37...47)
+  static let signedTags = Set<UInt8>([1, 57]).union(25...35).union(37...47).union(93...99)
 
   var history: History
   /// Each envelope of `accept`, with the state before its block.
@@ -272,6 +272,9 @@ extension SignedSwarm {
       .panel(.resolve(truth)), panel { $0.policy = PanelPolicy() }, .panel(.consult(keyed)))
     open = try #require(panels.open[keyed.id])
     (cancellation.consultation, cancellation.agent) = (keyed.id, Self.asker)
+    var structured = contribution(to: open, by: 1, 1)
+    structured.fieldBytes = Array(1...8)
+    try accept(.panel(.contribute(structured)))
     try accept(.panel(.contribute(contribution(to: open, by: 0, 1))), .panel(.cancel(cancellation)))
     let aliased = request(.rank)
     try accept(panel { $0.replace(PanelComparison(isNewPanel: true)) }, .panel(.consult(aliased)))

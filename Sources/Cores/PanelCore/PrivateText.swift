@@ -76,6 +76,12 @@ extension PrivateText {
     return keys
   }
 
+  /// Whether a prompt of a signed swarm lets drafts carry `fieldBytes`. It does not in a panel of
+  /// release 0.9, whose signing members could not read such a record.
+  package static func allowsFieldVote(_ prompt: JSONValue) -> Bool {
+    prompt["swarm"]?["fieldVote"]?.bool ?? false
+  }
+
   /// Returns the hashes of a draft's closed fields; `nil` unless it has several.
   package func fieldBytes(of draft: JSONValue) -> [UInt8]? {
     let fields = Self.closedFields(of: draft)

@@ -110,10 +110,12 @@ extension PanelHandler {
     }
     let settings = directory.comparison(of: panel.name)
     let pointers = input.compare ?? settings.pointers
+    let signalsFieldVote = backend.authority != nil && directory.comparisons.contains(panel.name)
     return .present([
       "compare": pointers.isEmpty ? nil : .strings(pointers),
       "version": .number(PanelComparison.protocolVersion),
       "derive": settings.derivesValues ? .bool(true) : nil,
+      "fieldVote": signalsFieldVote ? .bool(true) : nil,
       "strict": .bool(settings.derivesValues || backend.settings.isOn(.matching)),
     ])
   }

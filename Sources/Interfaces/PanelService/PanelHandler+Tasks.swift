@@ -194,7 +194,9 @@ extension PanelHandler {
       result.value = texts[0].value(of: (draft["comparedAs"] ?? draft["content"])?.string ?? "")
       if consultation.request.options != nil {
         result.keys = texts[0].keys(of: draft)
-        if backend.authority == nil { result.fieldBytes = texts[0].fieldBytes(of: draft) }
+        if backend.authority == nil || PrivateText.allowsFieldVote(texts[0].json) {
+          result.fieldBytes = texts[0].fieldBytes(of: draft)
+        }
       }
       let against = JSONValue.text(target.map { candidates[$0].member.description })
       return (

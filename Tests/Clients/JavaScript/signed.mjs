@@ -11,6 +11,7 @@ import process from "node:process";
 import { text as readText } from "node:stream/consumers";
 import { before, describe, test } from "node:test";
 import { promisify } from "node:util";
+import { closedFields } from "../../../Sources/Clients/JavaScript/signing/closed-fields.js";
 import { signerOf, utf8 } from "../../../Sources/Clients/JavaScript/signing/crypto.js";
 import { envelope, subjectId, taskContext } from "../../../Sources/Clients/JavaScript/signing/wire.js";
 import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
@@ -82,6 +83,17 @@ const changeStatement = (reply) => changeView(reply).replaceAll(utf8("Australia"
 
 test("envelopes match the vectors", async () => {
   for (const file of ["signatures.json", "signatures-v9.json"]) await checkVectors(file);
+});
+
+test("closed fields match the vectors", () => {
+  const vectors = JSON.parse(readFileSync(new URL("../../Vectors/closed-fields.json", import.meta.url)));
+  for (const { name, schema, compare, data, fields } of vectors) {
+    const tools = [{ function: { name: "f", parameters: schema } }];
+    const prompt = { response_format: { json_schema: { schema } }, tools, swarm: { compare } };
+    assert.deepEqual(closedFields(prompt, { content: JSON.stringify(data) }), fields, name);
+    const ofCall = closedFields(prompt, { toolCalls: [{ name: "f", arguments: data }] });
+    assert.deepEqual(ofCall, fields.map((field) => `f${field}`), name);
+  }
 });
 
 async function checkVectors(file) {
@@ -302,6 +314,21 @@ function panelTests() {
     assert.deepEqual([answer.content, conclusive], ["It is Canberra.", true]);
     const { truth, correct } = await asker.consultations.resolve(id, "It is Canberra.");
     assert.deepEqual([truth, correct], ["It is Canberra.", true]);
+  });
+
+  test("a second enum does not split the majority", async () => {
+    await asker.panels.put("reviews", members.map(({ id }) => id));
+    const parameters = { properties: { verdict: { enum: ["approve", "reject"] }, risk: { enum: [0, 1, 2] } } };
+    const tools = [{ type: "function", function: { name: "review", parameters } }];
+    const chat = { messages: [{ role: "user", content: "Review the change." }], tools };
+    const { id } = await asker.consultations.create({ chat, panel: "reviews", waitMilliseconds: 0 });
+    await Promise.all(members.map((member, risk) => {
+      const toolCalls = [{ name: "review", arguments: { verdict: risk === 0 ? "approve" : "reject", risk } }];
+      return member.consultations.contribute(id, 0, { toolCalls });
+    }));
+    await Promise.all(members.map((member) => member.consultations.contribute(id, 1, { scores: { A: 5, B: 5 } })));
+    const { answer, conclusive } = await asker.consultations.get(id, { waitMilliseconds: 30_000 });
+    assert.deepEqual([answer.toolCalls[0].arguments, conclusive], [{ verdict: "reject", risk: 1 }, true]);
   });
 
   test("only new settings need the operations of version 8", async () => {

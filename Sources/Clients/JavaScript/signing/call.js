@@ -345,7 +345,11 @@ export class SignedCall extends Reads {
     const stored = kind === statements.requestKinds.typed ? undefined : await this.#storedComparison(name);
     const compare = body.compare ?? (hasJSON && stored ? stored.compare.split("\n").filter(Boolean) : []);
     // The rules are signed, so that no node can give the members different ones.
-    const swarm = { ...(compare.length > 0 && { compare }), ...(stored?.derive === 1 && { derive: true }) };
+    const swarm = {
+      ...(compare.length > 0 && { compare }),
+      ...(stored?.derive === 1 && { derive: true }),
+      ...(hasJSON && stored && { fieldVote: true }),
+    };
     const text = await this.#private({ ...prompt, swarm }, `prompt ${this.#request.key}`);
     const fields = statements.oldestForm({
       ...panel, ...statements.procedure(body, statements.graceUnder(body, panel)), ...text, tag: 43, agent: this.key.id,

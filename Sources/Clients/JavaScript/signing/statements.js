@@ -1,6 +1,8 @@
 // @ts-check
 // The operations for the bodies of requests. Nothing here comes from a node unverified.
 
+import { sortedJSON } from "./canonical.js";
+import { closedFields } from "./closed-fields.js";
 import { blake, utf8 } from "./crypto.js";
 import { write, zeroId } from "./wire.js";
 
@@ -11,6 +13,8 @@ const rules = ["vote", "rank", "synthesize", "adaptive"];
 const passes = ["abstained", "failed", "budget"];
 const respondentsMax = 256;
 const textMax = 32_000;
+const fieldsMax = 8;
+const fieldHashDigits = 8;
 export const categories = ["factual", "predictive", "analytical", "creative"];
 export const modes = ["hybrid", "bft", "dpor"];
 export const types = [
@@ -151,7 +155,7 @@ const policy = [
 export function oldestForm(fields, needsOptions = false) {
   const isAdaptiveRequest = fields.tag === 43 && rules[fields.rule - 1] === "adaptive";
   const isNew = needsOptions || isAdaptiveRequest || fields.parts > 4 || policy.some((name) => fields[name]);
-  return isNew ? fields : { ...fields, tag: fields.tag - 4 };
+  return isNew || fields.tag > 44 ? fields : { ...fields, tag: fields.tag - 4 };
 }
 
 /** @param {Fields} body @param {Fields} current */
@@ -216,20 +220,18 @@ export function contribution(body, task) {
   if (hasCalls) text = { ...text, toolCalls, comparedAs: sortedJSON(toolCalls) };
   else if (value) text = { content: value, ...text, value, comparedAs: value };
   else if (!("content" in text)) throw new TypeError("content is required in a draft");
+  const request = JSON.parse(prompt.text);
+  const closed = request.swarm?.fieldVote ? closedFields(request, text) : [];
+  if (closed.length > 0) text = { ...text, closedFields: closed };
+  const tools = JSON.stringify([...new Set([...toolCalls].map((call) => call.name))].sort());
+  const hashes = closed.slice(0, fieldsMax).map((field) => keyed(prompt, field).slice(0, fieldHashDigits));
   const keys = {
+    ...(closed.length > 1 && { tag: 96, fields: hashes.join("") }),
     value: keyed(prompt, text.comparedAs || text.content),
-    action: keyed(prompt, JSON.stringify([...new Set([...toolCalls].map((call) => call.name))].sort())),
+    action: keyed(prompt, tools + closed.join("")),
     wording: keyed(prompt, sortedJSON(hasCalls ? toolCalls : text.content)),
   };
   return [{ ...fields, ...keys, kind: hasCalls ? 3 : value ? 1 : 2 }, text];
-}
-
-/** @param {any} value @returns {string} */
-function sortedJSON(value) {
-  if (typeof value !== "object" || value === null) return JSON.stringify(value);
-  if (Array.isArray(value)) return `[${value.map(sortedJSON)}]`;
-  const names = Object.keys(value).sort((left, right) => (utf8(left) < utf8(right) ? -1 : 1));
-  return `{${names.map((name) => `${JSON.stringify(name)}:${sortedJSON(value[name])}`)}}`;
 }
 
 /** Moves the decimal point in the number's text, since a multiplication would round.

@@ -47,6 +47,7 @@ const layouts = {
   93: "panel:text agent:16",
   94: `${panel} ${policy} derive:u8 compare:text calibration:var`,
   95: `${truth} aliases:bytes`,
+  96: `${step} action:16 wording:16 fields:bytes`,
   97: `${terms} forfeit:var limitNewcomers:u8 tags:text metadata:text ${question}`,
   98: `${terms} forfeit:var limitNewcomers:u8 respondents:*16 tags:text metadata:text ${question}`,
   99: `id:16 agent:16 ${form} value:text aliases:?*text number:u8 replaced:text declaration:51`,
@@ -134,7 +135,7 @@ export function encode(fields) {
   }
   /** Only a draft has a value, and only a ballot has scores.
    * @type {Fields} */
-  const absent = [40, 44].includes(fields.tag) ? { value: fields.kind > 3, scores: fields.kind !== 4 } : {};
+  const absent = [40, 44, 96].includes(fields.tag) ? { value: fields.kind > 3, scores: fields.kind !== 4 } : {};
   const parts = layoutOf(fields.tag).map(([name, kind]) => (absent[name] ? "" : write(kind, fields[name])));
   return write("u8", fields.tag) + parts.join("");
 }

@@ -100,6 +100,7 @@ extension SignedCall {
     return .present([
       "compare": pointers.isEmpty ? nil : .strings(pointers),
       "derive": settings?.derivesValues ?? false ? .bool(true) : nil,
+      "fieldVote": hasJSON && settings != nil ? .bool(true) : nil,
     ])
   }
 
@@ -214,6 +215,9 @@ extension SignedCall {
       (result.kind, json) = try signer.rules.draft(of: body, for: prompt.json)
       result.value = prompt.value(of: (json["comparedAs"] ?? json["content"])?.string ?? "")
       result.keys = prompt.keys(of: json)
+      if needsKeys, PrivateText.allowsFieldVote(prompt.json) {
+        result.fieldBytes = prompt.fieldBytes(of: json)
+      }
     }
     json = json.merging([
       "reasoning": body.nonNull("reasoning"), "critique": body.nonNull("critique"),

@@ -1,5 +1,7 @@
+internal import JSONSchema
 package import JSONText
 package import Operations
+internal import PanelCore
 
 /// The conversion of requests into the stored texts of a consultation, which decides which drafts
 /// agree.
@@ -12,7 +14,7 @@ package protocol TextRules: Sendable {
   func key(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws -> String
 }
 
-/// The rules of the SDKs, which compare answers as they are given.
+/// The rules of the SDKs, which compare answers as they are given, after their enums and booleans.
 struct VerbatimRules: TextRules {
   func prompt(of request: JSONValue) -> JSONValue {
     (request.nonNull("chat") ?? [
@@ -24,7 +26,28 @@ struct VerbatimRules: TextRules {
     ])
   }
 
-  func draft(of request: JSONValue, for _: JSONValue) throws -> (Contribution.Kind, JSONValue) {
+  func draft(of request: JSONValue, for prompt: JSONValue) throws -> (Contribution.Kind, JSONValue)
+  {
+    let (kind, text) = try verbatimDraft(of: request)
+    let fields = PrivateText.allowsFieldVote(prompt) ? closedFields(of: text, for: prompt) : []
+    return (kind, text.merging(["closedFields": fields.isEmpty ? nil : .strings(fields)]))
+  }
+
+  private func closedFields(of draft: JSONValue, for prompt: JSONValue) -> [String] {
+    let pointers = prompt["swarm"]?["compare"]?.array?.compactMap(\.string) ?? []
+    if let calls = draft["toolCalls"]?.array {
+      let functions = (prompt["tools"]?.array ?? []).compactMap { $0["function"] }
+      return SchemaCheck.closedFields(ofCalls: calls, at: pointers) { call in
+        SchemaCheck(functions.first { $0["name"] == call["name"] }?["parameters"])
+      }
+    }
+    guard let format = prompt.nonNull("response_format"),
+      let data = draft["content"]?.string.flatMap(JSONValue.init(parsing:))
+    else { return [] }
+    return SchemaCheck(format["json_schema"]?["schema"]).closedFields(in: data, at: pointers)
+  }
+
+  private func verbatimDraft(of request: JSONValue) throws -> (Contribution.Kind, JSONValue) {
     let content = request.nonNull("content")
     let value = request.prose("value")
     if let calls = request.nonNull("toolCalls"), calls != [] {

@@ -21,8 +21,6 @@ extension SwarmOperation {
     case .resolve(let body): body.form == nil ? .forbidden : .signed(by: body.resolver)
     case .commit, .reveal, .debate, .close, .panel(.cancel): .signed(by: author)
     case .panel(.define): .signed(by: author, contextBytes: 8)
-    // Signing members of release 0.9 could not read a record that has it.
-    case .panel(.contribute(let body)) where body.fieldBytes != nil: .forbidden
     case .panel(.consult), .panel(.contribute): .signed(by: author, contextBytes: Digest.byteCount)
     case .panel(.resolve): .signed(by: author, contextBytes: ConsultationID.byteCount)
     // Any node could write these, whereas expiry needs the votes of a quorum.

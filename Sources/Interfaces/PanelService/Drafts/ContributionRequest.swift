@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import JSONSchema
 internal import JSONText
 internal import Operations
 internal import PanelCore
@@ -125,14 +126,11 @@ struct ContributionRequest: Request {
     let parts = calls.map {
       (data: $0["arguments"] ?? [:], schema: prompt.schema(ofCall: $0, of: calls.count))
     }
-    let closedFields = zip(calls, parts).map { call, part in
-      prompt.closedFields(in: part.data, part.schema).map { (call["name"]?.string ?? "") + $0 }
-    }.sorted { $0.lexicographicallyPrecedes($1) }
     return .present([
       "content": .text(content), "toolCalls": .array(calls),
       "comparedAs": .string(prompt.key(ofCalls: calls)),
       "fields": calls.count == 1 ? storedFields(prompt.decision(inCall: calls[0]), prompt) : nil,
-      "closedFields": list(closedFields.flatMap(\.self)),
+      "closedFields": list(prompt.closedFields(ofCalls: calls)),
       "unmatched": unmatchedPointers(in: parts, prompt),
     ])
   }

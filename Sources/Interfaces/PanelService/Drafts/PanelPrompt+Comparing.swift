@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import JSONSchema
 internal import JSONText
 internal import Operations
 internal import Primitives
@@ -46,50 +47,28 @@ extension PanelPrompt {
     guard comparesDecisions else { return data.normalized }
     var schema = schema
     // Pointers that select nothing would make all drafts agree.
-    if let fields = comparedFields(of: data, schema) { return fields }
+    if let fields = schema.fields(of: data, at: pointers) { return fields }
     return schema.decision(in: data, schema.root, omitsReasons: true).normalized
   }
 
   /// Returns the enums and booleans of the decision, which are voted on first, each with its path.
   func closedFields(in data: JSONValue, _ schema: SchemaCheck) -> [String] {
-    guard votesOnClosedFields else { return [] }
-    var first = schema
-    var second = schema
-    let isSelected = comparedFields(of: data, schema) != nil
-    let decision = first.decision(in: data, schema.root, omitsReasons: !isSelected)
-    guard let closed = second.closedPart(of: decision, schema.root),
-      let compared = isSelected ? selected(from: closed) : closed.normalized
-    else { return [] }
-    let order = (schema.root["properties"]?.object ?? []).map(\.key)
-    // If the majorities of the fields exclude each other, the schema's earlier field prevails.
-    let rank = { (member: JSONMember) in order.firstIndex(of: member.key) ?? order.count }
-    let members = compared.object?.sorted { (rank($0), $0.key) < (rank($1), $1.key) }
-    return Self.leaves(of: members.map { .object($0) } ?? compared, at: "")
+    votesOnClosedFields ? schema.closedFields(in: data, at: pointers) : []
   }
 
-  /// A list is one leaf.
-  private static func leaves(of value: JSONValue, at path: String) -> [String] {
-    guard let members = value.object else { return ["\(path)=\(value.compactText)"] }
-    return members.flatMap { leaves(of: $0.value, at: "\(path)/\($0.key.prefix(64))") }
+  /// Returns the same for tool calls.
+  func closedFields(ofCalls calls: [JSONValue]) -> [String] {
+    guard votesOnClosedFields else { return [] }
+    return SchemaCheck.closedFields(ofCalls: calls, at: pointers) {
+      schema(ofCall: $0, of: calls.count)
+    }
   }
 
   /// Returns the pointers that select nothing in any of a draft's JSON values.
   func unmatchedPointers(in parts: [(data: JSONValue, schema: SchemaCheck)]) -> [String] {
-    let keys = parts.flatMap { comparedFields(of: $0.data, $0.schema)?.object ?? [] }.map(\.key)
+    let keys = parts.flatMap { $0.schema.fields(of: $0.data, at: pointers)?.object ?? [] }.map(
+      \.key)
     return pointers.filter { !keys.contains(String($0.dropFirst())) }
-  }
-
-  private func comparedFields(of data: JSONValue, _ schema: SchemaCheck) -> JSONValue? {
-    guard !pointers.isEmpty else { return nil }
-    var schema = schema
-    return selected(from: schema.decision(in: data, schema.root, omitsReasons: false))
-  }
-
-  private func selected(from data: JSONValue) -> JSONValue? {
-    let fields = Set(pointers).compactMap { pointer in
-      data[pointer: pointer[...]].map { JSONMember(key: String(pointer.dropFirst()), value: $0) }
-    }
-    return fields.isEmpty ? nil : JSONValue.object(fields).normalized
   }
 
   /// Returns the value of a reply that is JSON, which a prompt may ask for in words.

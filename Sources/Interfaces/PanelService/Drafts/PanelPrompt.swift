@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import JSONSchema
 internal import JSONText
 internal import Operations
 internal import PanelCore
@@ -62,13 +63,21 @@ extension PanelPrompt {
       "reasoning_effort": .text(chat["reasoning_effort"]?.string),
     ])
     try checkCombination()
-    try outputSchema.requireSupported(field: "response_format")
+    try Self.requireSupported(outputSchema, field: "response_format")
     let strictTools = callableTools.filter { $0["strict"]?.bool ?? false }
     for tool in strictTools {
       var schema = SchemaCheck(tool["parameters"], isStrict: true)
       schema.budget /= strictTools.count
-      try schema.requireSupported(field: "tools")
+      try Self.requireSupported(schema, field: "tools")
     }
+  }
+
+  /// Rejects a strict schema that cannot be checked, before any model is paid.
+  private static func requireSupported(_ schema: SchemaCheck, field: String) throws(APIProblem) {
+    guard let obstacle = schema.unsupportedPart() else { return }
+    throw APIProblem(
+      field: field, rule: "not-offered",
+      "the strict schema cannot be checked: \(obstacle); omit strict")
   }
 
   private func checkCombination() throws(APIProblem) {

@@ -14,12 +14,13 @@ from .._retry import REGISTERED_KEYS, Nodes
 from .._steps import Request, Steps, T
 from .._values import request_body
 from . import statements
+from .canonical import compact
 from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
 from .reads import Reads, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
-from .statements import choice, compact, keyed, prose
+from .statements import choice, keyed, prose
 from .testimony import Testimony
 from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, subject_id
 
@@ -281,10 +282,15 @@ class SignedCall(Reads):
             if error.status not in (404, 422):
                 raise
             stored = {}
-        lines = stored.get("compare", "") if kind in (statements.STRUCTURED, statements.TOOLS) else ""
+        has_json = kind in (statements.STRUCTURED, statements.TOOLS)
+        lines = stored.get("compare", "") if has_json else ""
         pointers = self.body.get("compare", [pointer for pointer in lines.split("\n") if pointer])
         rules: Fields = {"compare": pointers} if pointers else {}
-        return rules | ({"derive": True} if stored.get("derive") else {})
+        if stored.get("derive"):
+            rules["derive"] = True
+        if stored and has_json:
+            rules["fieldVote"] = True
+        return rules
 
     def _create_space(self, panel: str) -> Steps[str]:
         body = {"name": f"panel {panel}"[:64]}

@@ -6,9 +6,10 @@ import json
 import re
 from datetime import datetime
 from decimal import Decimal
-from typing import Any
 from uuid import UUID
 
+from .canonical import compact, sorted_json
+from .closed_fields import closed_fields
 from .reads import CATEGORIES, LENIENT, MODES, TYPES, label, without
 from .wire import Fields, blake
 
@@ -19,26 +20,12 @@ TYPED, CHAT, STRUCTURED, TOOLS = range(1, 5)
 KIND_MARKER = "6b696e"
 RESPONDENTS_MAX = 256
 TEXT_MAX = 32_000
+FIELDS_MAX = 8
+FIELD_HASH_DIGITS = 8
 POLICY = [
     "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
     "fails", "draftUsage",
 ]
-
-
-def compact(value: Any) -> str:
-    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))
-
-
-def sorted_json(value: Any) -> str:
-    """Returns JSON for comparisons, with numbers as JavaScript spells them."""
-    if isinstance(value, dict):
-        return "{" + ",".join(f"{compact(name)}:{sorted_json(value[name])}" for name in sorted(value)) + "}"
-    if isinstance(value, list):
-        return "[" + ",".join(map(sorted_json, value)) + "]"
-    if isinstance(value, float):
-        form = "f" if 1e-6 <= abs(value) < 1e21 else "e"
-        return format(Decimal(repr(value)), form).removesuffix(".0") if value else "0"
-    return compact(value)
 
 
 def prose(body: Fields, name: str, minimum: int = 0, maximum: int = 2_000) -> str:
@@ -155,7 +142,7 @@ def oldest_form(fields: Fields, *, needs_options: bool = False) -> Fields:
     """Turns operations 42 to 44 into 38 to 40 where those suffice, so that older verifiers can read the receipt."""
     is_adaptive_request = fields["tag"] == 43 and RULES[fields["rule"] - 1] == "adaptive"
     is_new = needs_options or is_adaptive_request or fields.get("parts", 0) > 4 or any(map(fields.get, POLICY))
-    return fields if is_new else fields | {"tag": fields["tag"] - 4}
+    return fields if is_new or fields["tag"] > 44 else fields | {"tag": fields["tag"] - 4}
 
 
 def definition(body: Fields, current: Fields) -> Fields:
@@ -212,8 +199,15 @@ def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
         text = {"content": value} | text | {"value": value, "comparedAs": value}
     elif "content" not in text:
         raise ValueError("content is required in a draft")
+    request = json.loads(prompt["text"])
+    closed = closed_fields(request, text) if (request.get("swarm") or {}).get("fieldVote") else []
+    if closed:
+        text["closedFields"] = closed
+    if len(closed) > 1:
+        hashes = (keyed(prompt, field)[:FIELD_HASH_DIGITS] for field in closed[:FIELDS_MAX])
+        fields |= {"tag": 96, "fields": "".join(hashes)}
     return fields | {
         "kind": 3 if calls else 1 if value else 2, "value": keyed(prompt, text.get("comparedAs") or text["content"]),
-        "action": keyed(prompt, compact(sorted({call["name"] for call in calls}))),
+        "action": keyed(prompt, compact(sorted({call["name"] for call in calls})) + "".join(closed)),
         "wording": keyed(prompt, sorted_json(calls or text["content"])),
     }, text

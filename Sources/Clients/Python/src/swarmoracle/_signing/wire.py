@@ -49,6 +49,7 @@ LAYOUTS = {
     93: "panel:text agent:16",
     94: f"{_PANEL} {_POLICY} derive:u8 compare:text calibration:var",
     95: f"{_TRUTH} aliases:bytes",
+    96: f"{_STEP} action:16 wording:16 fields:bytes",
     97: f"{_TERMS} forfeit:var limitNewcomers:u8 tags:text metadata:text {_QUESTION}",
     98: f"{_TERMS} forfeit:var limitNewcomers:u8 respondents:*16 tags:text metadata:text {_QUESTION}",
     99: f"id:16 agent:16 {_FORM} value:text aliases:?*text number:u8 replaced:text declaration:51",

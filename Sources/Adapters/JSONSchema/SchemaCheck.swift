@@ -1,10 +1,9 @@
-internal import ServiceKit
-internal import JSONText
+package import JSONText
 
 /// A check of structured output against a JSON Schema (draft 2020-12), for model servers that
 /// ignore the schema. What it cannot check within its budget fails a strict schema, and passes
 /// any other.
-struct SchemaCheck {
+package struct SchemaCheck {
   private static let unsupportedKeywords = [
     "unevaluatedProperties", "unevaluatedItems", "$dynamicRef",
   ]
@@ -13,33 +12,31 @@ struct SchemaCheck {
     "null", "boolean", "integer", "number", "string", "array", "object",
   ]
 
-  let root: JSONValue
+  package let root: JSONValue
   let isStrict: Bool
   /// The remaining work, in units of roughly one visited value.
-  var budget = 500_000
+  package var budget = 500_000
   private var patterns: [String: SchemaPattern?] = [:]
   /// The reason why the result is unreliable.
   private(set) var obstacle: String?
 
-  init(_ schema: JSONValue?, isStrict: Bool = false) {
+  /// Without a schema, any object passes.
+  package init(_ schema: JSONValue?, isStrict: Bool = false) {
     root = schema ?? ["type": "object"]
     self.isStrict = isStrict
   }
 
   /// Returns the first violation.
-  consuming func violation(by value: JSONValue) -> String? {
+  package consuming func violation(by value: JSONValue) -> String? {
     let fault = visit(value, root, depth: 0).map { "$" + $0 }
     guard isStrict, let obstacle = budget < 0 ? "it is too complex" : obstacle else { return fault }
     return "the strict schema cannot be checked: \(obstacle)"
   }
 
-  /// Rejects a strict schema that cannot be checked, before any model is paid.
-  consuming func requireSupported(field: String) throws(APIProblem) {
+  /// Returns why a strict schema cannot be checked, whatever the value.
+  package consuming func unsupportedPart() -> String? {
     if isStrict { survey(root) }
-    guard let obstacle else { return }
-    throw APIProblem(
-      field: field, rule: "not-offered",
-      "the strict schema cannot be checked: \(obstacle); omit strict")
+    return obstacle
   }
 
   private mutating func survey(_ schema: JSONValue) {

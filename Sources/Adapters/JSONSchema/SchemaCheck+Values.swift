@@ -1,4 +1,4 @@
-internal import JSONText
+package import JSONText
 
 /// Values derived with the help of a schema.
 extension SchemaCheck {
@@ -10,7 +10,9 @@ extension SchemaCheck {
 
   /// Repairs what small models get wrong in tool arguments, where that loses nothing: quoted
   /// numbers and lists, unquoted strings, and `null` for an omitted argument.
-  mutating func coerced(_ value: JSONValue, _ schema: JSONValue?, depth: Int = 0) -> JSONValue {
+  package mutating func coerced(_ value: JSONValue, _ schema: JSONValue?, depth: Int = 0)
+    -> JSONValue
+  {
     guard let schema, !accepts(value, schema, depth: depth) else { return value }
     for branch in branches(of: schema) {
       let result = coerced(value, branch, depth: depth + 1)
@@ -39,7 +41,7 @@ extension SchemaCheck {
   }
 
   /// Fills in defaults and, if asked, leaves out free text that only explains the other fields.
-  mutating func decision(
+  package mutating func decision(
     in value: JSONValue, _ schema: JSONValue?, omitsReasons: Bool, depth: Int = 0
   ) -> JSONValue {
     guard value.object != nil || value.array != nil else { return value }

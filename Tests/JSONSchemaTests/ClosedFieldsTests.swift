@@ -1,0 +1,25 @@
+import Foundation
+import JSONSchema
+import JSONText
+import Testing
+
+/// The vectors that the Python and JavaScript SDKs also reproduce.
+struct ClosedFieldsTests {
+  @Test func `output and tool calls have the closed fields of the vectors`() throws {
+    let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+    let file = try Data(contentsOf: tests.appending(path: "Vectors/closed-fields.json"))
+    for vector in try #require(JSONValue.parse(Array(file)).array) {
+      let name = try #require(vector["name"]?.string)
+      let data = try #require(vector["data"])
+      let pointers = try #require(vector["compare"]?.array).compactMap(\.string)
+      let expected = try #require(vector["fields"]?.array).compactMap(\.string)
+      let schema = SchemaCheck(vector.nonNull("schema"))
+      #expect(schema.closedFields(in: data, at: pointers) == expected, "\(name)")
+      for arguments in [data, .string(data.compactText)] {
+        let call: JSONValue = ["name": "f", "arguments": arguments]
+        let fields = SchemaCheck.closedFields(ofCalls: [call], at: pointers) { _ in schema }
+        #expect(fields == expected.map { "f" + $0 }, "\(name)")
+      }
+    }
+  }
+}

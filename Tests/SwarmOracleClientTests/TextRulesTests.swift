@@ -1,0 +1,36 @@
+import JSONText
+import Primitives
+import Records
+import SwarmOracleClient
+import Testing
+
+/// Tests of the drafts that the SDK stores.
+struct TextRulesTests {
+  private static let schema: JSONValue = ["properties": ["verdict": ["enum": ["yes", "no"]]]]
+  private static let data: JSONValue = ["urgent": .bool(true), "verdict": "no"]
+
+  private func closedFields(of draft: JSONValue, rules: JSONValue) throws -> JSONValue? {
+    let genesis = SwarmGenesis(
+      cluster: ClusterID(digest: .zero), name: "signed",
+      nonce: SwarmGenesis.nonce(admin: AgentID(high: 0, low: 1)),
+      protocolVersion: ProtocolVersion.latest, validators: [NodeID(key: .zero)],
+      followsHosts: false)
+    let prompt: JSONValue = [
+      "response_format": ["json_schema": ["schema": Self.schema]],
+      "tools": [["function": ["name": "review", "parameters": Self.schema]]], "swarm": rules,
+    ]
+    let signer = AgentSigner(AgentKey(genesis, token: "token", seed: .zero))
+    return try signer.rules.draft(of: draft, for: prompt).1["closedFields"]
+  }
+
+  @Test func `output and tool calls have closed fields if the asker wants them`() throws {
+    let output: JSONValue = ["content": .string(Self.data.compactText)]
+    let calls: JSONValue = ["toolCalls": [["name": "review", "arguments": Self.data]]]
+    let rules: JSONValue = ["fieldVote": .bool(true)]
+    #expect(try closedFields(of: output, rules: rules) == [#"/verdict="no""#, "/urgent=true"])
+    #expect(
+      try closedFields(of: calls, rules: rules) == [#"review/verdict="no""#, "review/urgent=true"])
+    #expect(try closedFields(of: output, rules: [:]) == nil)
+    #expect(try closedFields(of: ["content": "No JSON."], rules: rules) == nil)
+  }
+}
