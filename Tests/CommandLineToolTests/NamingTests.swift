@@ -24,7 +24,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     #expect(node.calls == ["POST /v1/questions/\(first)/close"])
   }
 
-  @Test(arguments: [second, "aaaa2222", "cafe"])
+  @Test(arguments: [second, "aaaa2222", "aaaa2", "cafe"])
   func `name the respondents of a question`(respondent: String) {
     #expect(node.run("agent ask Why? --respondents \(first),\(respondent)").status == 0)
     let body = node.server.requests.last?.body ?? ""

@@ -69,20 +69,27 @@ extension APIClient {
   /// The complete id of an agent, from an id or a unique prefix.
   package func agentID(_ text: String) throws -> String { try id(text, of: "agent") }
 
-  /// The agent for each of `names`, which may also be the first eight or more digits of an id.
+  /// The agent for each of `names`, which may also be prefixes of ids. A name such as `cafe`
+  /// prevails over a prefix of fewer than eight digits.
   package func agents(named names: [String]) throws -> [(id: String, name: String)] {
     var candidates: [[(id: String, name: String)]] = names.map { _ in [] }
+    var byShortPrefix = candidates
     try forEachPage(of: "agents", at: "/v1/agents") { page in
       for json in page {
         let agent = (id: try json.id(of: "an agent"), name: json["name"]?.string ?? "")
         for (index, name) in names.enumerated() {
-          let isID = name.count >= 8 && agent.id.hasPrefix(name.lowercased())
-          if isID || agent.name == name { candidates[index].append(agent) }
+          let isPrefix = name.count >= IDPrefix.digitsMin && agent.id.hasPrefix(name.lowercased())
+          if agent.name == name || isPrefix && name.count >= 8 {
+            candidates[index].append(agent)
+          } else if isPrefix {
+            byShortPrefix[index].append(agent)
+          }
         }
       }
       return true
     }
-    return try zip(names, candidates).map { name, found in
+    return try names.enumerated().map { index, name in
+      let found = candidates[index].isEmpty ? byShortPrefix[index] : candidates[index]
       guard found.count < 2 else {
         let ids = found.prefix(5).map(\.id).joined(separator: ", ")
         throw WorkFailure("\(found.count) agents are named \(name); give one of their IDs: \(ids)")
