@@ -194,6 +194,7 @@ class Survivors(RecoveryCase):
         report = self.tool("swarm recover orders --from swarm --dir swarm/node-1 --apply")
         self.assertIn("swarm purge orders --orphaned", report)
         self.assertIn(": 1", self.tool("swarm purge orders --orphaned --dir swarm/node-1"))
+        self.assertIn("no orphaned files", self.tool("swarm purge orders --orphaned --dir swarm/node-1", 1))
         self.check(agent, paths)
         self.assertEqual(self.call(agent, "GET", "/kv/last")["value"], "kept")
 

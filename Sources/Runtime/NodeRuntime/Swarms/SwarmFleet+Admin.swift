@@ -35,7 +35,10 @@ extension SwarmFleet {
         { [files] in
           let count = try files.emptyTrash { swarm, _ in swarm == name }
           guard count > 0 || !isHosted else {
-            throw StartError("this node hosts \(name); terminate the swarm first")
+            throw StartError(
+              includingOrphans
+                ? "this node has no orphaned files of \(name), only those of the running swarm"
+                : "this node hosts \(name); terminate the swarm first")
           }
           return count
         }, completion: completion)
