@@ -32,7 +32,7 @@ from swarmoracle._signing.proofs import FAULTS
 
 ROOT = Path(__file__).resolve().parents[2]
 QUESTION = "Which is the capital of Australia?"
-REVIEW = {"properties": {"verdict": {"enum": ["approve", "reject"]}, "risk": {"enum": ["low", "medium", "high"]}}}
+REVIEW = {"properties": {"verdict": {"enum": ["approve", "reject"]}, "risk": {"enum": ["low", "high", None]}}}
 REVIEW_CHAT = {
     "messages": [{"role": "user", "content": "Review the change."}],
     "response_format": {"type": "json_schema", "json_schema": {"name": "review", "schema": REVIEW}},
@@ -40,7 +40,7 @@ REVIEW_CHAT = {
 # No two agree on both fields, and the minority comes first.
 REVIEWS = [
     json.dumps({"verdict": verdict, "risk": risk})
-    for verdict, risk in (("approve", "low"), ("reject", "medium"), ("reject", "high"))
+    for verdict, risk in (("approve", "low"), ("reject", None), ("reject", "high"))
 ]
 
 
@@ -306,19 +306,31 @@ class Panels(Case):
             prompt = self.task(self.agents[0], consultation, 0).raw["texts"][0]
             self.assertEqual(json.loads(prompt["text"])["swarm"], rules, (derive, options))
 
-    def test_a_second_enum_does_not_split_the_majority(self):
-        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+    def review(self, members):
+        """Returns a consultation with REVIEWS as its drafts, and ballots that separate nothing."""
+        self.asker.panels.put("swarm", members=[member.agents.me().id for member in members])
         consultation = self.asker.consultations.create(chat=REVIEW_CHAT).id
-        for agent, review in zip(self.agents, REVIEWS, strict=True):
-            self.task(agent, consultation, 0)
-            agent.consultations.contribute(consultation, 0, content=review)
-        for agent in self.agents:
-            self.task(agent, consultation, 1)
-            agent.consultations.contribute(consultation, 1, scores={"A": 5, "B": 5})
+        for member, review in zip(members, REVIEWS, strict=True):
+            self.task(member, consultation, 0)
+            member.consultations.contribute(consultation, 0, content=review)
+        for member in members:
+            self.task(member, consultation, 1)
+            member.consultations.contribute(consultation, 1, scores={"A": 5, "B": 5})
+        return consultation
+
+    def test_a_second_enum_does_not_split_the_majority(self):
+        consultation = self.review(self.agents)
         result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
         self.assertEqual((result.answer.content, result.conclusive), (REVIEWS[1], True))
         self.assertEqual(self.verifiers(result.verdict), [0, 0])
         self.assertEqual(self.verifiers(self.asker.consultations.receipt(consultation).raw)[0], 0)
+
+    def test_a_custodial_member_votes_on_the_fields_of_a_signing_asker(self):
+        plain = self.cluster.client(self.admin.agents.register("custodial", custodial=True).api_key, swarm="shared")
+        consultation = self.review([*self.agents[:2], plain])
+        self.asker.allow_inconclusive = True
+        result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        self.assertEqual(result.answer.content, REVIEWS[1])
 
     def test_a_complete_synthesis_is_conclusive(self):
         consultation = self.consult("Canberra", "Sydney", "Perth", decide="synthesize")

@@ -75,6 +75,51 @@ struct AdaptiveTests {
     #expect(try Consultation(decoding: state.encoded) == state)
   }
 
+  @Test(arguments: [PanelRule.vote, .adaptive])
+  func `a draft without closed fields votes for its tools`(rule: PanelRule) throws {
+    var state = Consultation(rule, members: 3)
+    var plain = Make.draft(2, by: Make.agent(2))
+    plain.keys = .init()
+    plain.keys?.action = try #require(KeyedHash([UInt8](repeating: 7, count: 16)))
+    state.say(1, by: 1, action: 1, fields: [6, 10])
+    state.add(plain)
+    state.wait(0)
+    state.say(3, by: 3, action: 3, fields: [7, 11])
+    state.wait(1_000_000)
+    #expect(state.winner == plain)
+  }
+
+  @Test func `the fields of the longest debate fit into a record`() throws {
+    let count = PanelLimits.members.upperBound
+    var request = Make.request()
+    request.options = ConsultationOptions()
+    request.procedure.rule = .synthesize
+    request.procedure.rounds = UInt8(OperationLimits.rounds.upperBound)
+    var state = Consultation(request, to: Make.panel(members: UInt64(count)), at: 1 << 41)
+    let fieldBytes = [UInt8](repeating: 1, count: Contribution.fieldsMax * 4)
+    while state.end == nil {
+      let step = state.steps.count - 1
+      for member in state.step.members {
+        var item = Make.draft(member.low, by: member, step: step)
+        item.keys = .init()
+        item.inputTokens = UInt32(PanelLimits.tokens.upperBound)
+        item.outputTokens = item.inputTokens
+        item.fieldBytes = fieldBytes
+        if [.ranking, .reviewing].contains(state.step.phase) {
+          item.kind = .ballot
+          item.scores = state.candidates(for: member, in: step).map { _ in 5 }
+          #expect(state.refusal(of: item) == .malformed)
+          item.fieldBytes = nil
+        }
+        try #require(state.refusal(of: item) == nil)
+        state.add(item)
+      }
+      state.wait(0)
+    }
+    #expect(state.steps.count == Int(request.procedure.rounds) + 4)
+    #expect(state.encoded.count <= PanelLimits.recordBytesMax)
+  }
+
   /// Returns a record in which each member has the first so many questions right.
   private func record(right: [Int], of count: Int = 100) -> TrackRecord {
     var record = TrackRecord()

@@ -105,6 +105,19 @@ class Agreement(unittest.TestCase):
             self.assertIn("reject", message["content"])
             self.assertIn("enums", swarm["summary"])
 
+    def test_an_omitted_enum_does_not_split_the_majority(self):
+        properties = VERDICT["properties"] | {"level": {"enum": ["low", "high"]}}
+        tools = [{"type": "function", "function": {"name": "review", "parameters": {"properties": properties}}}]
+        for rule in "vote", "adaptive":
+            self.script([call(REVIEWS[0] | {"level": "low"}), call(REVIEWS[1]), call(REVIEWS[2] | {"level": "high"})])
+            message = self.chat("Review.", tools=tools, swarm={"decide": rule})[0]
+            self.assertIn("reject", message["tool_calls"][0]["function"]["arguments"], rule)
+
+    def test_an_enum_does_not_split_the_majority_for_a_tool(self):
+        for rule in "vote", "adaptive":
+            self.script(["Nothing needs a review.", call(REVIEWS[0]), call(REVIEWS[1])])
+            self.assertTrue(self.chat("Review.", tools=TOOLS, swarm={"decide": rule})[0].get("tool_calls"), rule)
+
     def test_words_after_a_box_keep_it_from_being_the_value(self):
         self.script([r"The town has about \boxed{5} people", *[r"The town has about \boxed{5} million people"] * 2])
         self.assertIn("million", self.chat("How many live there?")[0]["content"])

@@ -45,7 +45,9 @@ extension SchemaCheck {
   /// A list is one leaf.
   private static func leaves(of value: JSONValue, at path: String) -> [String] {
     guard let members = value.object else { return ["\(path)=\(value.compactText)"] }
-    return members.flatMap { leaves(of: $0.value, at: "\(path)/\($0.key.prefix(64))") }
+    return members.flatMap {
+      leaves(of: $0.value, at: "\(path)/\(String($0.key.unicodeScalars.prefix(64)))")
+    }
   }
 
   private static func selected(from data: JSONValue, by pointers: [String]) -> JSONValue? {

@@ -84,14 +84,19 @@ extension SchemaCheck {
     case .string, .integer, .decimal:
       return schemas.contains { $0["enum"] != nil || $0["const"] != nil } ? value : nil
     case .array(let items):
-      let rule = schemas.compactMap { $0["items"] }.first
-      let parts = items.map { closedPart(of: $0, rule, depth: depth + 1) }
+      let prefix = schemas.compactMap { $0["prefixItems"]?.array }.first ?? []
+      let rest = schemas.compactMap { $0["items"] }.first
+      let parts = items.enumerated().map { index, item in
+        closedPart(of: item, prefix.dropFirst(index).first ?? rest, depth: depth + 1)
+      }
       // The other items keep their positions, to which a pointer may refer.
       return parts.allSatisfy { $0 == nil } ? nil : .array(parts.map { $0 ?? .null })
     case .object(let fields):
       let properties = JSONValue.object(schemas.flatMap { $0["properties"]?.object ?? [] })
+      let rest = schemas.compactMap { $0["additionalProperties"] }.first
       let closed = fields.compactMap { member in
-        closedPart(of: member.value, field(member.key, of: properties), depth: depth + 1).map {
+        let rule = field(member.key, of: properties) ?? rest
+        return closedPart(of: member.value, rule, depth: depth + 1).map {
           JSONMember(key: member.key, value: $0)
         }
       }

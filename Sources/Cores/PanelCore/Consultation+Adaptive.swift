@@ -91,8 +91,8 @@ extension Consultation {
       guard let draft, draft.kind.isDraft else { return nil }
       return (keys(of: draft)?.action, draft.value, weight(of: draft.member))
     }
-    let fields = steps[0].contributions.map { $0?.fields ?? [] }
-    return WeightedVote(votes, fields: fields, stoppingAfter: minimumAnswers)
+    let hashes = steps[0].contributions.map { $0.map(fields) ?? [] }
+    return WeightedVote(votes, fields: hashes, stoppingAfter: minimumAnswers)
   }
 
   /// Whether an adaptive vote needs no further draft.

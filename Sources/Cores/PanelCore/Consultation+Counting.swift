@@ -61,7 +61,7 @@ extension Consultation {
   /// Whether the winner's action, or one of its closed fields, has excluded other drafts.
   package var isDecidedByAction: Bool {
     guard let winner, contenders.count < drafts.count else { return false }
-    return winner.fieldBytes != nil || actionCount(of: winner, in: drafts) > 1
+    return hasClosedFields || actionCount(of: winner, in: drafts) > 1
   }
 
   /// The drafts that differ from the winner, grouped by answer, the largest group first.
@@ -102,7 +102,7 @@ extension Consultation {
       return drafts.filter { keys(of: $0)?.action == keys(of: leading)?.action }
     }
     guard request.procedure.rule == .vote else { return drafts }
-    let remaining = FieldVote.remaining(drafts.map { ($0.fields, 1) }).map { drafts[$0] }
+    let remaining = FieldVote.remaining(drafts.map { (fields(of: $0), 1) }).map { drafts[$0] }
     let countMax = remaining.map { actionCount(of: $0, in: drafts) }.max()
     return remaining.filter { actionCount(of: $0, in: drafts) == countMax }
   }
@@ -122,6 +122,13 @@ extension Consultation {
   package func keys(of draft: Contribution) -> Contribution.Keys? {
     // order: `keys` is a struct.
     request.options == nil ? nil : draft.keys
+  }
+
+  /// Without closed fields the actions alone decide, exactly as under protocol version 8.
+  func fields(of draft: Contribution) -> [[UInt8]] { hasClosedFields ? draft.fields : [] }
+
+  private var hasClosedFields: Bool {
+    steps.contains { $0.contributions.contains { $0?.fieldBytes != nil } }
   }
 
   var synthesis: Contribution? {

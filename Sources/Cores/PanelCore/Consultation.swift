@@ -146,6 +146,8 @@ package struct Consultation: Hashable, Sendable {
     else { return .wrongStep }
     guard step.members.contains(contribution.member) else { return .notAsked }
     guard step[contribution.member] == nil else { return .repeated }
+    // The size limit of a record has room only for the fields of drafts.
+    guard contribution.kind.isDraft || contribution.fieldBytes == nil else { return .malformed }
     if Contribution.Kind.passes.contains(contribution.kind) { return nil }
     let isDraft = contribution.kind.isDraft && contribution.text.partCount > 0
     let isWellFormed =

@@ -1,5 +1,5 @@
-/// The vote on each enum and boolean of structured drafts. Without it, a majority that differs on a
-/// second field would lose to a minority that does not.
+/// The vote on the set of tools and on each enum and boolean of drafts. Without it, a majority that
+/// differs on a second field would lose to a minority that does not.
 enum FieldVote {
   typealias Draft = (fields: [[UInt8]], weight: UInt32)
 

@@ -67,10 +67,8 @@ extension PrivateText {
 
   /// Returns the keys of a stored draft that answers this prompt.
   package func keys(of draft: JSONValue) -> Contribution.Keys {
-    let tools = Set((draft["toolCalls"]?.array ?? []).compactMap { $0["name"]?.string })
     var keys = Contribution.Keys()
-    keys.action = value(
-      of: JSONValue.strings(tools.sorted()).compactText + Self.closedFields(of: draft).joined())
+    keys.action = value(of: Self.tools(of: draft) + Self.closedFields(of: draft).joined())
     keys.wording = value(
       of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
     return keys
@@ -82,13 +80,18 @@ extension PrivateText {
     prompt["swarm"]?["fieldVote"]?.bool ?? false
   }
 
-  /// Returns the hashes of a draft's closed fields; `nil` unless it has several.
+  /// Returns the hashes of a draft's tools and closed fields; `nil` if it has no such field.
   package func fieldBytes(of draft: JSONValue) -> [UInt8]? {
     let fields = Self.closedFields(of: draft)
-    guard fields.count > 1 else { return nil }
-    return fields.prefix(Contribution.fieldsMax).flatMap {
+    guard !fields.isEmpty else { return nil }
+    return ([Self.tools(of: draft)] + fields).prefix(Contribution.fieldsMax).flatMap {
       value(of: $0).bytes.prefix(Contribution.fieldHashBytes)
     }
+  }
+
+  private static func tools(of draft: JSONValue) -> String {
+    let names = Set((draft["toolCalls"]?.array ?? []).compactMap { $0["name"]?.string })
+    return JSONValue.strings(names.sorted()).compactText
   }
 
   private static func closedFields(of draft: JSONValue) -> [String] {

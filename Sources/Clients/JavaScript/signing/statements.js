@@ -13,7 +13,7 @@ const rules = ["vote", "rank", "synthesize", "adaptive"];
 const passes = ["abstained", "failed", "budget"];
 const respondentsMax = 256;
 const textMax = 32_000;
-const fieldsMax = 8;
+const fieldsMax = 9;
 const fieldHashDigits = 8;
 export const categories = ["factual", "predictive", "analytical", "creative"];
 export const modes = ["hybrid", "bft", "dpor"];
@@ -224,9 +224,9 @@ export function contribution(body, task) {
   const closed = request.swarm?.fieldVote ? closedFields(request, text) : [];
   if (closed.length > 0) text = { ...text, closedFields: closed };
   const tools = JSON.stringify([...new Set([...toolCalls].map((call) => call.name))].sort());
-  const hashes = closed.slice(0, fieldsMax).map((field) => keyed(prompt, field).slice(0, fieldHashDigits));
+  const hashes = [tools, ...closed].slice(0, fieldsMax).map((field) => keyed(prompt, field).slice(0, fieldHashDigits));
   const keys = {
-    ...(closed.length > 1 && { tag: 96, fields: hashes.join("") }),
+    ...(closed.length > 0 && { tag: 96, fields: hashes.join("") }),
     value: keyed(prompt, text.comparedAs || text.content),
     action: keyed(prompt, tools + closed.join("")),
     wording: keyed(prompt, sortedJSON(hasCalls ? toolCalls : text.content)),

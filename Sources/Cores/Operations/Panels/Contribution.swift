@@ -42,8 +42,9 @@ package struct Contribution: Hashable, Sendable {
     }
   }
 
-  /// The closed fields that are voted on one by one, and the size of each one's hash.
-  package static let fieldsMax = 8
+  /// The fields that are voted on one by one (the set of tools, and eight enums or booleans), and
+  /// the size of each one's hash. More would not fit into a record.
+  package static let fieldsMax = 9
   package static let fieldHashBytes = 4
 
   package var consultation = ConsultationID(high: 0, low: 0)
@@ -64,15 +65,16 @@ package struct Contribution: Hashable, Sendable {
   package var outputTokens: UInt32 = 0
   /// Needs protocol version 8, and also allows a large text.
   package var keys: Keys?
-  /// The concatenated hashes of each enum and boolean of a draft that has several, from protocol
-  /// version 9. Needs `keys`.
+  /// The concatenated hashes of the set of tools and of each enum and boolean, for a draft that has
+  /// one of the latter, from protocol version 9. Needs `keys`.
   package var fieldBytes: [UInt8]?
 
   package init() {}
 
-  /// The hashes of the closed fields.
+  /// The hashes of the fields. Without enums and booleans, the action is the set of tools.
   package var fields: [[UInt8]] {
-    let bytes = fieldBytes ?? []
+    // order: `keys` is a struct.
+    let bytes = fieldBytes ?? Array((keys?.action.bytes ?? []).prefix(Self.fieldHashBytes))
     return stride(from: 0, to: bytes.count, by: Self.fieldHashBytes).map {
       Array(bytes[$0...].prefix(Self.fieldHashBytes))
     }

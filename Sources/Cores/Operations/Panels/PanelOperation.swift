@@ -120,7 +120,7 @@ package enum PanelLimits {
   package static let scoreMax: UInt8 = 10
   /// The valid token counts of a contribution.
   package static let tokens: ClosedRange<UInt64> = 0...100_000_000
-  /// The size limit of a consultation's record. The largest possible record is about 25,000 bytes.
+  /// The size limit of a consultation's record. The largest possible record is about 30,000 bytes.
   package static let recordBytesMax = 32 << 10
   /// The maximum number of open consultations per panel.
   package static let openMax = 256

@@ -2,6 +2,7 @@ internal import AnswerCore
 internal import JSONSchema
 internal import JSONText
 internal import Operations
+internal import PanelCore
 internal import Primitives
 internal import Replies
 internal import ServiceKit
@@ -13,7 +14,10 @@ extension PanelPrompt {
   var comparesDecisions: Bool { json["swarm"] != nil }
 
   /// Whether it was asked under protocol version 9, from which closed fields are voted on first.
-  var votesOnClosedFields: Bool { json["swarm"]?["version"] != nil }
+  /// Signing askers name no version.
+  var votesOnClosedFields: Bool {
+    json["swarm"]?["version"] != nil || PrivateText.allowsFieldVote(json)
+  }
 
   /// Whether a sentence stands for a short answer only if that takes no guess.
   var isStrict: Bool { json["swarm"]?["strict"]?.bool ?? false }

@@ -20,7 +20,7 @@ TYPED, CHAT, STRUCTURED, TOOLS = range(1, 5)
 KIND_MARKER = "6b696e"
 RESPONDENTS_MAX = 256
 TEXT_MAX = 32_000
-FIELDS_MAX = 8
+FIELDS_MAX = 9
 FIELD_HASH_DIGITS = 8
 POLICY = [
     "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
@@ -201,13 +201,13 @@ def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
         raise ValueError("content is required in a draft")
     request = json.loads(prompt["text"])
     closed = closed_fields(request, text) if (request.get("swarm") or {}).get("fieldVote") else []
+    tools = compact(sorted({call["name"] for call in calls}))
     if closed:
         text["closedFields"] = closed
-    if len(closed) > 1:
-        hashes = (keyed(prompt, field)[:FIELD_HASH_DIGITS] for field in closed[:FIELDS_MAX])
+        hashes = (keyed(prompt, field)[:FIELD_HASH_DIGITS] for field in [tools, *closed][:FIELDS_MAX])
         fields |= {"tag": 96, "fields": "".join(hashes)}
     return fields | {
         "kind": 3 if calls else 1 if value else 2, "value": keyed(prompt, text.get("comparedAs") or text["content"]),
-        "action": keyed(prompt, compact(sorted({call["name"] for call in calls})) + "".join(closed)),
+        "action": keyed(prompt, tools + "".join(closed)),
         "wording": keyed(prompt, sorted_json(calls or text["content"])),
     }, text
