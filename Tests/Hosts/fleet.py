@@ -327,10 +327,14 @@ class Certificates(FleetCase):
             " -addext subjectAltName=DNS:h1.nodes.example -addext basicConstraints=CA:FALSE"
         )
         subprocess.run(issue.split(), cwd=self.home, check=True, capture_output=True)
-        eventually(lambda: self.assertIn("certificate-expiring", self.request(1, "GET", "/ready?safe=1")))
-        metrics = dict(line.rsplit(" ", 1) for line in self.request(1, "GET", "/metrics").splitlines())
-        expiry = float(metrics["swarmoracle_certificate_expiry_timestamp_seconds"])
-        self.assertAlmostEqual(expiry, time.time() + 86_400, delta=300)
+
+        def check_metric():
+            metrics = dict(line.rsplit(" ", 1) for line in self.request(1, "GET", "/metrics").splitlines())
+            expiry = float(metrics["swarmoracle_certificate_expiry_timestamp_seconds"])
+            self.assertAlmostEqual(expiry, time.time() + 86_400, delta=300)
+
+        eventually(check_metric)
+        self.assertIn("certificate-expiring", self.request(1, "GET", "/ready?safe=1"))
 
         (self.home / "plan/ca.key").unlink()
         self.tool("cluster credentials --new-ca --dir plan")

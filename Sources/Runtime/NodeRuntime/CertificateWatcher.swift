@@ -83,6 +83,8 @@ final class CertificateWatcher {
       validity = dates
       lastFault = nil
       node.logger.log(.info, "certificate reloaded")
+      // Conditions are cached, and would contradict the metric of the expiry.
+      node.fleet.main.checkHealth(force: true)
     } catch {
       guard lastFault != "\(error)" else { return }
       lastFault = "\(error)"
