@@ -141,6 +141,19 @@ struct ReadMatrixTests {
     #expect(http.get("\(Self.question)/consensus").json["answersCounted"]?.integer == 2)
   }
 
+  @Test(arguments: TestNode.Residency.allCases)
+  func `answers count until the deadline of the accepted ask`(residency: TestNode.Residency) {
+    let http = ReadScenario.buildRetriedAsk(residency)
+    let answers = http.get("\(Self.question)/answers").json["answers"]?.array ?? []
+    #expect(answers.map { $0["counted"]?.bool } == [true, true, true])
+    for read in ["consensus", "estimate"] {
+      let groups = http.get("\(Self.question)/\(read)").json["groups"]?.array ?? []
+      #expect(groups.map { $0["answers"]?.integer } == [2, 1], "\(read)")
+    }
+    let points = http.get("\(Self.question)/pattern").json["points"]?.array ?? []
+    #expect(points.compactMap { $0["count"]?.integer }.reduce(0, +) == 3)
+  }
+
   @Test(arguments: [ReadScenario.refusedVote, .refusedVoteInDebate])
   func `a debate message has a standing`(scenario: ReadScenario) {
     let rounds = scenario.build(.evicted).get("\(Self.question)/rounds").json["rounds"]?.array

@@ -66,6 +66,25 @@ enum ReadScenario: CaseIterable {
     return http
   }
 
+  /// Builds a settled question whose first ask arrives from a partition, after its retry was
+  /// answered past the first one's deadline. The live tables keep that first copy.
+  static func buildRetriedAsk(_ residency: TestNode.Residency) -> TestClient {
+    let http = TestClient(over: TestNode(finalizes: true, residency: residency), finality: true)
+    http.finality.servesAllRows = true
+    let swarm = Script(node: http.node)
+    swarm.prepare()
+    let start = HybridTime(milliseconds: swarm.node.wallMilliseconds, counter: 0)
+    let first = swarm.ask(question, seconds: 10)
+    swarm.pass(seconds: 8)
+    swarm.send([swarm.ask(question, seconds: 10)])
+    swarm.send([swarm.answer(question, "no", by: 0)])
+    swarm.pass(seconds: 2)
+    swarm.send([swarm.answer(question, "no", by: 1), swarm.answer(question, "yes", by: 2)])
+    http.node.receive([first], fromPeer: 1, at: start)
+    swarm.pass(seconds: 90)
+    return http
+  }
+
   /// Plays the accepted operations, and returns the others with their time.
   private func play(_ swarm: Script) -> (operations: [SwarmOperation], at: UInt64) {
     let id = Self.question

@@ -96,14 +96,16 @@ extension LiveTables {
       stamp: lanes.expand(entry.stamp))
   }
 
-  /// Returns the summary of a stored answer, judged against the current tables.
-  package func summary(of answer: StoredAnswer) -> AnswerSummary {
+  /// Returns the summary of a stored answer, judged against the current tables. The deadline is to
+  /// be ignored if the ledger has accepted the answer under another one.
+  package func summary(of answer: StoredAnswer, ignoresDeadline: Bool = false) -> AnswerSummary {
     if indexes.questions[answer.question] == nil, let view = view(of: answer.question) {
-      return view.summary(of: answer)
+      return view.summary(of: answer, ignoresDeadline: ignoresDeadline)
     }
     var standing: AnswerStanding = []
     if let question = indexes.questions[answer.question], let agent = indexes.agents[answer.agent] {
-      standing = visibleStanding(of: answer, by: agent, under: visibleJudgement(of: question))
+      let judgement = visibleJudgement(of: question, ignoresDeadline: ignoresDeadline)
+      standing = visibleStanding(of: answer, by: agent, under: judgement)
     }
     return AnswerSummary(
       key: answer.key, confidenceMillionths: answer.confidenceMillionths, standing: standing,

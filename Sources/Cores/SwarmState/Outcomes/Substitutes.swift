@@ -40,9 +40,11 @@ extension LiveTables {
       return unloaded?.substitutes(answers: answers, messages: messages, to: question)
         ?? substitutes
     }
+    // The ledger has checked its own deadline, which differs if it has another copy of the ask.
+    let judgement = visibleJudgement(of: index, ignoresDeadline: true)
     for answer in answers {
       guard let agent = indexes.agents[answer.agent] else { continue }
-      let standing = visibleStanding(of: answer, by: agent, under: visibleJudgement(of: index))
+      let standing = visibleStanding(of: answer, by: agent, under: judgement)
       guard standing.contains(.counted) else { continue }
       substitutes.answers.append(CountedAnswers.Answer(answer, by: agent, standing))
       substitutes.texts.append((answer.key, answer.text))

@@ -12,11 +12,13 @@ final class Judgement: Sendable {
   let resolution: ResolutionEntry?
   /// The matcher for the ground truth, where equal keys do not suffice.
   let texts: TruthMatcher?
+  private let deadlineMilliseconds: UInt64
 
   init(
     _ posted: QuestionEntry.Posting, askerMayAsk: Bool, resolution: ResolutionEntry?,
-    texts answers: @autoclosure () -> AnswerTexts?
+    texts answers: @autoclosure () -> AnswerTexts?, ignoresDeadline: Bool = false
   ) {
+    deadlineMilliseconds = ignoresDeadline ? .max : posted.deadlineMilliseconds
     (self.posted, self.askerMayAsk, self.resolution) = (posted, askerMayAsk, resolution)
     texts = resolution.flatMap { posted.truth($0.value, key: $0.key, aliases: $0.aliases) }.map {
       TruthMatcher(truth: $0, answers: answers() ?? AnswerTexts())
@@ -38,7 +40,7 @@ final class Judgement: Sendable {
       if let resolution, revealedAt >= resolution.stamp.time >> 16 { return [] }
     }
     let refusal = QuestionLifecycle.refusal(
-      ofAnswerAt: milliseconds, deadline: posted.deadlineMilliseconds,
+      ofAnswerAt: milliseconds, deadline: deadlineMilliseconds,
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }
     guard let resolution, resolution.resolver != agent, resolution.corrector != agent else {
@@ -95,12 +97,13 @@ extension LiveTables {
 
   /// Returns the criteria visible to readers, even while an operation is in progress. The visible
   /// sums were computed with them.
-  func visibleJudgement(of question: UInt32) -> Judgement? {
+  func visibleJudgement(of question: UInt32, ignoresDeadline: Bool = false) -> Judgement? {
     guard let posted = visiblePosting(of: question) else { return nil }
     let effective = visibleSums(of: question).effective
     return Judgement(
       posted, askerMayAsk: hasVisibleCapability(posted.asker, .ask),
-      resolution: effective == noIndex ? nil : visibleResolution(effective), texts: texts[question])
+      resolution: effective == noIndex ? nil : visibleResolution(effective), texts: texts[question],
+      ignoresDeadline: ignoresDeadline)
   }
 
   /// Returns the standing of a stored answer as readers see it.

@@ -96,12 +96,14 @@ extension QuestionReader {
     let queries = rows.map {
       FinalQuery.answer(question.question, $0.agent).and(.refusal(of: $0.stamp))
     }
-    return try readFinal(.all(queries)).map { finalRows in
+    let query = FinalQuery.refusal(of: question.stamp).and(.all(queries))
+    return try readFinal(query).map { askRefusal, finalRows in
       zip(rows, finalRows).map { row, ledger in
         let (accepted, code) = ledger
         // The ledger keeps a commitment whose reveal came too late.
         if let accepted, !accepted.isHidden || row.isHidden {
-          return judge(accepted, .accepted, question)
+          // Another copy of the ask may have a later deadline.
+          return judge(accepted, .accepted, question, ignoresDeadline: askRefusal != nil)
         }
         let unexecutedStanding: Standing = isPastAnswers ? .late : .pending
         return judge(row, code.map(Standing.init) ?? unexecutedStanding, question)
@@ -119,10 +121,13 @@ extension QuestionReader {
     return ledgerLifecycle(of: row.posting.question) == nil ? .ofRejectedQuestion : .accepted
   }
 
-  private func judge(_ row: AnswerRow, _ standing: Standing, _ question: QuestionSummary)
-    -> ReconciledAnswer
-  {
-    let live = backend.lookUp { $0.summary(of: StoredAnswer(row)) }
+  private func judge(
+    _ row: AnswerRow, _ standing: Standing, _ question: QuestionSummary,
+    ignoresDeadline: Bool = false
+  ) -> ReconciledAnswer {
+    let live = backend.lookUp {
+      $0.summary(of: StoredAnswer(row), ignoresDeadline: ignoresDeadline)
+    }
     var answer = ReconciledAnswer(row: row, live: live, standing: standing)
     guard answer.isCounted, let truth = question.resolution, !truth.authors.contains(row.agent)
     else {

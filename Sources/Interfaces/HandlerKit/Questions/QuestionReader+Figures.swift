@@ -149,14 +149,17 @@ extension QuestionReader {
   private func refusedRows(of states: [QuestionProgress]) throws(APIProblem) -> Deferred<
     [RefusedRows]
   > {
-    let questions = states.map { (id: $0.question.question, isSettled: $0.isSettled) }
-    return try readFinal(.all(questions.map { .executedRows(of: $0.id) })).then { ledgerRows in
+    let questions = states.map {
+      (posted: posted($0.question.question) ?? $0.question, isSettled: $0.isSettled)
+    }
+    let queries = questions.map { FinalQuery.executedRows(of: $0.posted.question) }
+    return try readFinal(.all(queries)).then { ledgerRows in
       deferredRead { done in
         backend.compute(
           { live in
             try zip(questions, ledgerRows).map { question, ledger in
               try RefusedRows(
-                of: question.id, in: live, ledger: ledger, isSettled: question.isSettled)
+                of: question.posted, in: live, ledger: ledger, isSettled: question.isSettled)
             }
           }, completion: done)
       }

@@ -9,7 +9,8 @@ internal import SwarmState
 /// The live rows of one question that the ledger has refused.
 ///
 /// A refused row does not belong here if the ledger accepted an equal one in its place, as after a
-/// retry at another node.
+/// retry at another node. After such a retry of the ask, the ledger may have a later deadline. The
+/// answers that it accepted past the live one count as replaced, so that they are judged again.
 package struct RefusedRows: Sendable {
   private(set) var answers: [StoredAnswer] = []
   private(set) var messages: Set<DebateSlot> = []
@@ -35,10 +36,12 @@ package struct RefusedRows: Sendable {
   }
 
   /// Compares the live rows with the ledger's. O(rows), so it runs on a worker thread.
-  init(of question: QuestionID, in live: any RowSource, ledger: ExecutedRows, isSettled: Bool)
+  init(of posted: QuestionSummary, in live: any RowSource, ledger: ExecutedRows, isSettled: Bool)
     throws
   {
+    let question = posted.question
     let refusedPositions = ledger.refusedPositions
+    let hasOtherAsk = refusedPositions.contains(posted.stamp.positionColumns)
     let acceptsNoOther = isSettled && ledger.isComplete
     func isRefused(_ stamp: OperationStamp) -> Bool {
       acceptsNoOther || refusedPositions.contains(stamp.positionColumns)
@@ -52,7 +55,9 @@ package struct RefusedRows: Sendable {
     try live.forEachRow(of: LiveTables.answerSchema, where: .bytes(question.bytes)) { row in
       let answer = try AnswerRow(columns: row.values)
       let rival = ledgerAnswers[answer.agent]
-      guard rival?.key != answer.key, isRefused(answer.stamp) else { return }
+      let isLate = answer.stamp.time.milliseconds > posted.deadlineMilliseconds
+      let isMisjudged = hasOtherAsk && isLate && rival != nil
+      guard isMisjudged || rival?.key != answer.key && isRefused(answer.stamp) else { return }
       answers.append(StoredAnswer(answer))
       guard let rival else { return }
       let accepted = try AnswerRow(columns: rival.row.values)
