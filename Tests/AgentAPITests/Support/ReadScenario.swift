@@ -69,7 +69,9 @@ enum ReadScenario: CaseIterable {
   /// Builds a settled question whose first ask arrives from a partition, after its retry was
   /// answered past the first one's deadline. The live tables keep that first copy.
   static func buildRetriedAsk(_ residency: TestNode.Residency) -> TestClient {
-    let http = TestClient(over: TestNode(finalizes: true, residency: residency), finality: true)
+    let node = TestNode(
+      finalizes: true, protocolVersion: ProtocolVersion.latest, residency: residency)
+    let http = TestClient(over: node, finality: true)
     http.finality.servesAllRows = true
     let swarm = Script(node: http.node)
     swarm.prepare()
