@@ -186,7 +186,8 @@ extension PanelHandler {
     }
     return try require([consultation.request.prompt], of: consultation).map {
       texts throws(APIProblem) in
-      let (kind, draft) = try request.draft(for: PanelPrompt(json: texts[0].json))
+      let prompt = PanelPrompt(json: texts[0].json)
+      let (kind, draft) = try request.draft(for: prompt)
       guard kind != .toolCall || phase != .synthesizing else {
         throw APIProblem(field: "toolCalls", rule: "conflict", "a synthesis cannot call tools")
       }
@@ -194,7 +195,7 @@ extension PanelHandler {
       result.value = texts[0].value(of: (draft["comparedAs"] ?? draft["content"])?.string ?? "")
       if consultation.request.options != nil {
         result.keys = texts[0].keys(of: draft)
-        if backend.authority == nil || PrivateText.allowsFieldVote(texts[0].json) {
+        if backend.authority == nil || PrivateText.allowsFieldVote(prompt.json) {
           result.fieldBytes = texts[0].fieldBytes(of: draft)
         }
       }

@@ -57,7 +57,8 @@ package struct RefusedRows: Sendable {
       let rival = ledgerAnswers[answer.agent]
       let isLate = answer.stamp.time.milliseconds > posted.deadlineMilliseconds
       let isMisjudged = hasOtherAsk && isLate && rival != nil
-      guard isMisjudged || rival?.key != answer.key && isRefused(answer.stamp) else { return }
+      let isRefusedVersion = rival?.key != answer.key && isRefused(answer.stamp)
+      guard isMisjudged || isRefusedVersion else { return }
       answers.append(StoredAnswer(answer))
       guard let rival else { return }
       let accepted = try AnswerRow(columns: rival.row.values)

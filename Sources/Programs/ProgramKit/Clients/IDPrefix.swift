@@ -79,7 +79,8 @@ extension APIClient {
         let agent = (id: try json.id(of: "an agent"), name: json["name"]?.string ?? "")
         for (index, name) in names.enumerated() {
           let isPrefix = name.count >= IDPrefix.digitsMin && agent.id.hasPrefix(name.lowercased())
-          if agent.name == name || isPrefix && name.count >= 8 {
+          let isLongPrefix = isPrefix && name.count >= 8
+          if agent.name == name || isLongPrefix {
             candidates[index].append(agent)
           } else if isPrefix {
             byShortPrefix[index].append(agent)
