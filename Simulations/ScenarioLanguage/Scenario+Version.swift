@@ -8,6 +8,11 @@ extension Scenario {
   /// Whether whole nodes start at a protocol version whose deadlines wait for acknowledged answers.
   package var doDeadlinesWait: Bool { outdated.isEmpty || protocolVersion >= Tick.protocolVersion }
 
+  /// Whether whole nodes start at the latest protocol version.
+  package var startsAtLatestVersion: Bool {
+    outdated.isEmpty || protocolVersion == ProtocolVersion.latest
+  }
+
   /// The epoch length of `cluster up`.
   private static let standardEpochLength: UInt64 = 10_000
   /// The most validators that `cluster up` chooses.

@@ -23,6 +23,7 @@ extension DrillOperator {
     swarm.nodes = signedHosts.map { self[$0].api }
     try swarm.decideUnanimously(.question)
     try swarm.decideUnanimously(.consultation)
+    try swarm.decideByFields()
     for node in swarm.nodes {
       try retry("the signed verdicts") { try swarm.checkVerdicts(at: node) }
     }

@@ -8,9 +8,12 @@ struct WriteFixture: Sendable {
   static let policies = ["lww", "counter", "set"]
   /// Questions outlast the drill, so that no deadline triggers a block in an idle episode.
   static let deadline = JSONValue.number(2_592_000)
+  static let reviewPanel = "reviews"
 
   let writer: DrillAgent
   let partner: DrillAgent
+  /// The members of `reviewPanel`.
+  let reviewers: [DrillAgent]
   /// Spaces of memories that the writer owns and all may use; several, to have different replicas.
   let spaces: [String]
   /// A question that is never answered, so that its topic has no events.
@@ -26,6 +29,7 @@ struct WriteFixture: Sendable {
       return DrillAgent(id: try client.register(agent, level: "final"), token: agent.token)
     }
     (writer, partner) = (try register("writer"), try register("partner"))
+    reviewers = [writer, partner, try register("reviewer")]
     let client = APIClient(endpoints: endpoints, token: writer.token, retryPolicy: retryPolicy)
     func write(_ method: String, _ path: String, _ body: JSONValue) throws -> JSONValue {
       try client.send(method, "\(path)?consistency=final", body, key: APIClient.freshKey())
@@ -40,8 +44,12 @@ struct WriteFixture: Sendable {
     question = try write(
       "POST", "/v1/questions", ["text": "Who never answers?", "deadlineSeconds": Self.deadline]
     ).id(of: "a question")
-    _ = try write(
-      "PUT", "/v1/panels/drill", ["members": [.string(partner.id)], "seconds": .number(3_600)])
+    for (panel, members) in [(Self.reviewPanel, reviewers), ("drill", [partner])] {
+      let definition: JSONValue = [
+        "members": .strings(members.map(\.id)), "seconds": .number(3_600),
+      ]
+      _ = try write("PUT", "/v1/panels/\(panel)", definition)
+    }
     // Create the implicit spaces now: one created by a `local` write could be lost, key included,
     // with one disk.
     _ = try write("POST", "/v1/memories", ["text": "The first memory of its own."])

@@ -24,7 +24,7 @@ struct WriteKind: Sendable {
     memoryFacts, space,
     erasure,
     exportImport, key,
-    lock, webhook, setting, consultation, erasedAgent, erasedQuestion, goneAgent,
+    lock, webhook, setting, consultation, fieldVote, erasedAgent, erasedQuestion, goneAgent,
   ]
 }
 
@@ -69,13 +69,23 @@ extension WriteKind {
 
   static let consultation = WriteKind(name: "a consultation", levels: [.final]) { session in
     let (text, member) = (JSONValue.string(session.name), session.fixture.partner.token)
-    let path = "/v1/consultations/" + (try session.create("/v1/consultations", ["text": text]))
+    let id = try session.create("/v1/consultations", ["panel": "drill", "text": text])
+    let path = "/v1/consultations/\(id)"
     try session.send("PUT", path + "/steps/0", ["content": text], as: member)
     session.expect(path + "?transcript=true") {
       $0["question"] == text && $0["answer"]?["content"] == text
     }
     try session.send("PUT", path + "/truth", ["value": text])
     session.expect(path) { $0["correct"]?.bool == true }
+  }
+
+  static let fieldVote = WriteKind(name: "a vote on fields", levels: [.final]) { session in
+    let request = SplitReview.request(session.name, to: WriteFixture.reviewPanel)
+    let path = "/v1/consultations/" + (try session.create("/v1/consultations", request))
+    for (member, draft) in zip(session.fixture.reviewers, SplitReview.drafts) {
+      try session.send("PUT", path + "/steps/0", draft, as: member.token)
+    }
+    session.expect(path, SplitReview.isDecided)
   }
 
   private static let question = WriteKind(name: "a resolved question") { session in

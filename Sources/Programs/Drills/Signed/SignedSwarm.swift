@@ -129,6 +129,23 @@ struct SignedSwarm: Sendable {
     }
   }
 
+  /// Has the agents disagree on two enums, and throws unless each field's majority decides.
+  func decideByFields() throws {
+    let request = SplitReview.request(APIClient.freshKey(), to: "swarm")
+    let id = try send("POST", "/v1/consultations", request, as: asker).id(of: "the consultation")
+    let path = "/v1/consultations/\(id)"
+    for (agent, draft) in zip(agents, SplitReview.drafts + SplitReview.drafts) {
+      try send("PUT", "\(path)/steps/0", draft, as: agent, mayBeLate: true)
+    }
+    _ = try awaitVerdict(on: QuestionID(text: id)?.bytes ?? [])
+    try retry("the outcome of \(path)") {
+      let view = try client($0, as: asker).get(path)
+      guard view["conclusive"] == .bool(true), SplitReview.isDecided(view) else {
+        throw WorkFailure("a vote on fields gave \(view.compactText)")
+      }
+    }
+  }
+
   // MARK: Checks
 
   /// Records a statement before it is sent.

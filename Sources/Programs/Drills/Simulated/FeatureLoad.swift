@@ -29,7 +29,7 @@ struct FeatureLoad {
     if scenario.memoriesPerSecond > 0 {
       kinds += [.memory, .memoryFacts, .space, .erasure, .exportImport]
     }
-    if features.contains(.panels) { kinds.append(.consultation) }
+    if features.contains(.panels) { kinds += [.consultation, .fieldVote] }
     if !kinds.isEmpty {
       clients = OperationsClients(
         fixture: try WriteFixture(founderURLs, operatorToken: target.operatorToken), kinds: kinds)
