@@ -154,6 +154,32 @@ struct ReadMatrixTests {
     #expect(points.compactMap { $0["count"]?.integer }.reduce(0, +) == 3)
   }
 
+  @Test(arguments: TestNode.Residency.allCases, [false, true])
+  func `the accepted ask replaces its refused copy`(residency: TestNode.Residency, isSettled: Bool)
+    throws
+  {
+    let http = ReadScenario.buildRetriedAsk(residency, isSettled: isSettled)
+    func unanswered() -> Int? {
+      http.get("/v1/questions?status=OPEN&unansweredBy=me", token: ReadScenario.token(of: 3))
+        .json["questions"]?.array?.count
+    }
+    #expect(unanswered() == 0)
+    try http.node.reinstateAsks()
+    #expect(unanswered() == (isSettled ? 0 : 1))
+
+    let question = http.get(Self.question).json
+    let accepted = http.get("\(Self.question)?consistency=final").json
+    #expect(question["settled"]?.bool == isSettled)
+    #expect(question["deadline"] == accepted["deadline"] && question["deadline"] != nil)
+    #expect(question["answersCounted"]?.integer == 3)
+    let groups = http.get("\(Self.question)/consensus").json["groups"]?.array ?? []
+    #expect(groups.map { $0["answers"]?.integer } == [2, 1])
+    for agent in ReadScenario.agents.prefix(3) {
+      let statistics = http.get("/v1/agents/\(agent)/statistics").json
+      #expect(statistics["answersCounted"]?.integer == 9)
+    }
+  }
+
   @Test(arguments: [ReadScenario.refusedVote, .refusedVoteInDebate])
   func `a debate message has a standing`(scenario: ReadScenario) {
     let rounds = scenario.build(.evicted).get("\(Self.question)/rounds").json["rounds"]?.array

@@ -4,6 +4,7 @@ import ExecutionCore
 import Operations
 import Primitives
 import Records
+import SwarmState
 import Wire
 
 /// A ledger fixture that builds signed bundles in several lanes and executes them in blocks.
@@ -169,6 +170,13 @@ struct History {
     for row in rows { try restoring.add(row) }
     return try restoring.finish()
   }
+}
+
+/// The storage of live tables that have evicted nothing.
+struct NoRows: RowSource {
+  func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) {}
+  func forEachRow(of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void) {}
+  func firstColumns(of table: TableSchema, where second: ColumnValue) -> [ColumnValue] { [] }
 }
 
 /// Factories for operations on numbered agents and questions.

@@ -8,13 +8,6 @@ import Testing
 
 /// Tests of expiring settled questions in the ledger and the live tables.
 struct RetentionTests {
-  private struct NoRows: RowSource {
-    func forEachRow(of table: TableSchema, _ body: (Row) throws -> Void) {}
-    func forEachRow(of table: TableSchema, where first: ColumnValue, _ body: (Row) throws -> Void) {
-    }
-    func firstColumns(of table: TableSchema, where second: ColumnValue) -> [ColumnValue] { [] }
-  }
-
   private static let form = AnswerFormat(.integer)
 
   /// Returns a history whose questions each have three accepted answers and a rejected one, and
@@ -168,7 +161,8 @@ struct RetentionTests {
       let step = steps.remove(at: random.next(below: steps.count))
       if let bundle = step.bundle { tables.apply(bundle, into: &rows) }
       if let row = step.row {
-        try tables.expire(ExpiryPage([row], nextHeight: 0), into: &rows, reading: NoRows())
+        let page = try ExpiryPage([row], nextHeight: 0) { _, _ in nil }
+        try tables.expire(page, into: &rows, reading: NoRows())
       }
     }
     var restoring = StateRestorer(chain: History.chain, withLiveTables: true)

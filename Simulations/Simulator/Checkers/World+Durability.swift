@@ -162,14 +162,14 @@ extension World {
     tables.adopt(protocolVersion: protocolVersion)
     tables.followsPurges = scenario.purges
     var rows: [Row] = []
-    if scenario.retentionSeconds != nil {
-      // Tombstones are applied first here and last on the nodes. A failed page causes a row
-      // mismatch.
-      try? first.chain.map {
-        try tables.expire($0.expiry(from: 0), into: &rows, reading: SimulatedDisk())
-      }
-    }
+    // A failed page causes a row mismatch.
+    let page = scenario.retentionSeconds == nil ? nil : try? first.chain?.expiry(from: 0)
+    // Tombstones are applied first here and last on the nodes.
+    if let page { try? tables.expire(page, into: &rows, reading: SimulatedDisk()) }
     for entry in all { tables.apply(entry.bytes, at: entry.stamp, into: &rows) }
+    if let page, !page.asks.isEmpty {
+      try? tables.expire(page, into: &rows, reading: SimulatedDisk())
+    }
     if scenario.purges, let chain = first.chain {
       // A failure causes a row mismatch.
       try? tables.expire(

@@ -1,6 +1,7 @@
 internal import Crypto
 internal import GossipCore
 internal import NodeCore
+internal import Operations
 internal import Primitives
 internal import Records
 internal import ScenarioLanguage
@@ -121,6 +122,10 @@ extension World {
     let roots = RunLedger.Roots(
       lanes: LanesTree.root(ofLeaves: leaves(of: heads, at: node)), rows: rows)
     hash.update(Digest(words: UInt64(node.withSwarm { $0.tables.tombstoneCount } ?? 0), 0, 0, 0))
+    for stamp in keptAsks(at: node) {
+      hash.update(stamp.lane.digest)
+      hash.update(Digest(words: stamp.time.raw, 0, 0, 0))
+    }
     // Purged requests leave no count. These rows are compared when the nodes have converged.
     if scenario.purges { hash.update(rows) }
     let key = hash.finalize()

@@ -122,7 +122,8 @@ struct SimulatedChain {
   func expiry(from height: UInt64) throws -> ExpiryPage {
     try ExpiryPage(
       expiryHeights.filter { $0.value >= height }.keys.sorted().compactMap { rowsByKey[$0] },
-      nextHeight: ledger.height + 1)
+      nextHeight: ledger.height + 1
+    ) { row(of: $0, key: [.bytes($1.bytes)]) }
   }
 
   /// Loads the stored rows that a block needs into a ledger.

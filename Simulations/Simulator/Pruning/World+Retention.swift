@@ -12,13 +12,32 @@ internal import ScenarioLanguage
 extension World {
   static let retentionAgents = (0..<4).map { AgentID(high: 0xe791, low: 0xe791 + $0) }
 
+  private static func retentionQuestion(_ number: UInt64) -> QuestionID {
+    QuestionID(high: 0xe792 + number, low: number)
+  }
+
+  /// Returns the stamps of the asks that a node keeps. From protocol version 9 they depend on the
+  /// pages that it has applied, since every node asks each question.
+  func keptAsks(at node: SimulatedNode) -> [OperationStamp] {
+    guard scenario.retentionSeconds != nil,
+      let tables = node.withSwarm(\.tables), tables.protocolVersion >= DisplacedAsk.protocolVersion
+    else { return [] }
+    let questionCount = scenario.duration.nanoseconds / 400_000_000
+    return (0...questionCount).compactMap { tables.question(World.retentionQuestion($0))?.stamp }
+  }
+
   func runRetention(_ round: UInt64) {
     guard let seconds = scenario.retentionSeconds else { return }
     queue.add(.tickRetention(round + 1), at: now + .milliseconds(100))
     for node in nodes where node.isAlive {
       guard let chain = node.chain, let time = time(at: node.index) else { continue }
       if let height = expiryLag(of: node), node.withSwarm({ $0.isExpiring }) == false {
-        do { enqueue(.expired(try chain.expiry(from: height)), to: node.index) } catch {
+        do {
+          let page = try chain.expiry(from: height)
+          if node.withSwarm({ $0.isReady(for: page) }) == true {
+            enqueue(.expired(page), to: node.index)
+          }
+        } catch {
           report(.coreInvariants, node.index, "a tombstone is invalid: \(error)")
         }
         probes[.questionsExpired] += 1
@@ -44,7 +63,7 @@ extension World {
     if round == 0 { return agents.map { WriteKind.registration(of: $0) } }
     let age = chainRandom.next(in: 0...(chainRandom.next(below: 6) == 0 ? 12 : 1))
     let number = round / 4 - min(age, round / 4)
-    let question = QuestionID(high: 0xe792 + number, low: number)
+    let question = World.retentionQuestion(number)
     let (agent, value) = (
       agents[chainRandom.next(below: agents.count)], "\(10 + chainRandom.next(below: 3))"
     )

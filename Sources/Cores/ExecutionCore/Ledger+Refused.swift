@@ -29,6 +29,15 @@ extension Ledger {
         ]))
   }
 
+  /// Lists a refused ask that wins over the accepted one in the live tables, see `DisplacedAsk`.
+  mutating func recordDisplacement(of question: QuestionID, by stamp: OperationStamp) {
+    guard protocolVersion >= DisplacedAsk.protocolVersion,
+      let accepted = tables.question(question), stamp < accepted.stamp
+    else { return }
+    put(Row(DisplacedAsk.schema, [.bytes(question.bytes)] + stamp.positionColumns))
+    record(.heights, [], [summary.retention.height, height, 0])
+  }
+
   /// The operation that a row of `refusedSchema` holds.
   static func refused(
     _ columns: FinalColumns

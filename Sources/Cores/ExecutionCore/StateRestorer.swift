@@ -27,6 +27,8 @@ package struct StateRestorer {
 
   private var refusedOperations: [(stamp: OperationStamp, operation: [UInt8])] = []
   private var tombstones: [Tombstone] = []
+  /// The questions whose refused asks the live tables leave out. Used only for lookup.
+  private var displacedQuestions: Set<QuestionID> = []
 
   /// Creates an empty restorer. `tree` is the row tree, if available.
   package init(
@@ -59,6 +61,8 @@ package struct StateRestorer {
       try ledger.restore(row, &stakes)
       if hasLiveTables, row.table == Ledger.refusedSchema.number {
         refusedOperations.append(try Ledger.refused(FinalColumns(row: row)))
+      } else if hasLiveTables, row.table == DisplacedAsk.schema.number {
+        displacedQuestions.insert(try row.identifier(0))
       }
     }
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
@@ -151,7 +155,12 @@ package struct StateRestorer {
     into changes: inout [Row]
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
     precondition(hasLiveTables, "live tables were not requested")
-    var unapplied = refusedOperations
+    var unapplied = refusedOperations.filter { entry in
+      guard let (action, question) = SwarmOperation.peekAction(of: entry.operation) else {
+        return true
+      }
+      return action != .ask || !displacedQuestions.contains(question)
+    }
     let tombstones = tombstones
     var ledger = try buildLedger()
     var tables = ledger.tables

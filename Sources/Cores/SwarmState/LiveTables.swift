@@ -52,10 +52,11 @@ package import Records
 /// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
 ///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
 /// - **I15** A `Redaction` wins over any other operation with its key.
+/// - **I16** The ledger's ask replaces a copy that it has refused (`DisplacedAsk`).
 ///
 /// `LiveTablesPropertyTests` checks I1 to I6 and `RecordPropertyTests` I7 and I8, in many orders.
 /// See also `IncrementalApplyTests` (I9), `PostponedTests` (I11), `SessionRevocationTests` (I12),
-/// `MemoryFactTests` (I13) and `RetentionTests` (I14).
+/// `MemoryFactTests` (I13), `RetentionTests` (I14) and `DisplacedAskTests` (I16).
 ///
 /// A stamp must identify one operation: lanes are checked for that before they are applied. Texts
 /// of answers are in storage only. An answer is applied in O(log answers to its question); a

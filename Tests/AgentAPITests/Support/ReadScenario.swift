@@ -66,9 +66,10 @@ enum ReadScenario: CaseIterable {
     return http
   }
 
-  /// Builds a settled question whose first ask arrives from a partition, after its retry was
-  /// answered past the first one's deadline. The live tables keep that first copy.
-  static func buildRetriedAsk(_ residency: TestNode.Residency) -> TestClient {
+  /// Builds a question whose first ask arrives from a partition, after its retry was answered past
+  /// the first one's deadline. The live tables have that first copy.
+  static func buildRetriedAsk(_ residency: TestNode.Residency, isSettled: Bool = true) -> TestClient
+  {
     let node = TestNode(
       finalizes: true, protocolVersion: ProtocolVersion.latest, residency: residency)
     let http = TestClient(over: node, finality: true)
@@ -83,7 +84,7 @@ enum ReadScenario: CaseIterable {
     swarm.pass(seconds: 2)
     swarm.send([swarm.answer(question, "no", by: 1), swarm.answer(question, "yes", by: 2)])
     http.node.receive([first], fromPeer: 1, at: start)
-    swarm.pass(seconds: 90)
+    swarm.pass(seconds: isSettled ? 90 : 1)
     return http
   }
 

@@ -1,6 +1,7 @@
 import AnswerCore
 import CoreKit
 import Crypto
+import ExecutionCore
 import GossipCore
 import NodeCore
 import Operations
@@ -55,6 +56,14 @@ extension TestNode {
       TestNode.bundle(
         operations.map(\.encoded), ofPeer: peer, after: log.last { $0.header.lane == lane },
         at: time ?? HybridTime(milliseconds: wallMilliseconds, counter: 0)))
+  }
+
+  /// Gives the live tables the ledger's displaced asks, as the retention driver does.
+  func reinstateAsks() throws {
+    let read = RowLookup.reader(of: Array(ledgerRows.values))
+    let listed = ledgerRows.values.filter { $0.table == DisplacedAsk.schema.number }
+    step(.expired(try ExpiryPage(listed, nextHeight: 0) { read(RowLookup($0, $1)).first }))
+    runTurn()
   }
 
   /// Delivers a bundle from a peer whose clock is ahead, which later timestamps must exceed.

@@ -5,7 +5,7 @@ internal import GossipCore
 internal import Operations
 internal import Primitives
 internal import Records
-internal import SwarmState
+package import SwarmState
 
 /// Applies bundles to the live tables, with a work budget per iteration, since one operation can
 /// affect every answer to a question.
@@ -110,6 +110,12 @@ extension SwarmMachine {
 
   /// Whether the last page of tombstones is not applied yet.
   package var isExpiring: Bool { nextExpiryPage != nil || tables.isExpiring }
+
+  /// Whether the refused asks that a page overrides have been delivered. A repair that keeps the
+  /// ledger leaves it ahead of the lanes for a while.
+  package func isReady(for page: ExpiryPage) -> Bool {
+    page.asks.map(\.refusedCopy).allSatisfy { $0.number <= gossip.head(of: $0.lane)?.number ?? 0 }
+  }
 
   mutating func beginExpiry(into effects: inout SwarmEffects) {
     guard let page = nextExpiryPage, !isApplying, tables.beginExpiry(page) else { return }

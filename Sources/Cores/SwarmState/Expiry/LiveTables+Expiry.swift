@@ -15,10 +15,12 @@ struct Expiry {
   var diskRows: [Row] = []
   /// Recent rows that a page may remove and that may not be visible in storage yet.
   var recentRows: [(operation: Int, row: Row)] = []
+  var reinstatedAsks = 0
 }
 
 /// Expiry: the tables apply the ledger's tombstones and bases incrementally (I14). Applying a page
-/// twice, or before the operations that it removes, gives the same rows.
+/// twice, or before the operations that it removes, gives the same rows. Only a `DisplacedAsk` must
+/// follow its refused copy.
 extension LiveTables {
   /// One node-local row with `nextExpiryHeight`.
   package static let expiryCursorSchema = TableSchema(
@@ -45,7 +47,24 @@ extension LiveTables {
 
   /// Continues the page until `budget` is spent or a read is needed; returns `true` when done.
   package mutating func expire(within budget: inout Int, into rows: inout [Row]) -> Bool {
-    while let height = expiry.page?.nextHeight {
+    guard let height = expiry.page?.nextHeight else { return true }
+    guard applyRemovals(within: &budget, into: &rows) else { return false }
+    while resume(within: &budget, into: &rows) {
+      guard let ask = expiry.page?.asks.popLast() else {
+        expiry.page = nil
+        recordExpiry(before: height, into: &rows)
+        return true
+      }
+      reinstate(ask, into: &rows)
+      budget -= StepCost.loadQuestion
+      guard budget > 0 else { break }
+    }
+    return false
+  }
+
+  /// Applies all of the page but its asks, as one change for readers.
+  private mutating func applyRemovals(within budget: inout Int, into rows: inout [Row]) -> Bool {
+    while case .expiry? = work.readSnapshot?.fact {
       guard budget > 0, resumeLoading(within: &budget) else { return false }
       budget -= StepCost.scoreRow
       if let row = expiry.diskRows.popLast() {
@@ -67,10 +86,8 @@ extension LiveTables {
           expiry.page?.tombstones.removeLast()
         }
       } else {
-        expiry.page = nil
         work.readSnapshot = nil
         loading.reviewedQuestion = noIndex
-        recordExpiry(before: height, into: &rows)
       }
     }
     return true

@@ -26,9 +26,17 @@ extension LiveTables {
 
   mutating func post(_ question: PreparedQuestion, _ compact: CompactStamp, into rows: inout [Row])
   {
+    let index = index(of: question.posting.question)
+    if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
+    store(question, at: compact, into: &rows)
+  }
+
+  /// Makes an ask the posting of its question.
+  mutating func store(
+    _ question: PreparedQuestion, at compact: CompactStamp, into rows: inout [Row]
+  ) {
     let (posting, row) = (question.posting, question.row)
     let index = index(of: posting.question)
-    if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
     let admitted = (posting.terms?.admittedAgents ?? []).map { self.index(of: $0) }
     let posted = QuestionEntry.Posting(
       asker: self.index(of: posting.asker), category: posting.category,

@@ -147,6 +147,7 @@ extension QuestionReader {
 
   /// Completes once the index has every question in progress.
   package func indexOpenQuestions() throws(APIProblem) -> Deferred<Void> {
+    shared.followReinstatedAsks()
     if index.state == .complete { return .now(()) }
     return try shared.indexing.join { () throws(APIProblem) in try buildIndex() }.then {
       () throws(APIProblem) in try indexOpenQuestions()

@@ -51,7 +51,8 @@ extension QuestionReader {
 
   /// Completes once `shared.refusalTotals` has all refusals that the ledger has now.
   func refreshTotals() throws(APIProblem) -> Deferred<Void> {
-    try refreshTotals(through: backend.finalSummary.refusals.position)
+    shared.followReinstatedAsks()
+    return try refreshTotals(through: backend.finalSummary.refusals.position)
   }
 
   private func refreshTotals(through position: Int) throws(APIProblem) -> Deferred<Void> {

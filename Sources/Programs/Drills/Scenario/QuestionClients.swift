@@ -13,9 +13,13 @@ final class QuestionClients: Sendable {
   private struct TrackedQuestion: Sendable {
     let id: String
     let askedAt: UInt64
+    /// Whether more than one node may have written the ask.
+    let isRetried: Bool
     var record: QuestionRecord
     /// Whether it is gone with the disk of the only node that had it, as `local` allows.
     var isLost = false
+
+    var mayHaveRefusal: Bool { isRetried || !record.refused.isEmpty }
   }
 
   /// A question's state on one node.
@@ -45,12 +49,10 @@ final class QuestionClients: Sendable {
   /// The questions that were asked. After `finish`, it omits those whose loss was allowed.
   var records: [QuestionRecord] { questions.value.filter { !$0.isLost }.map(\.record) }
 
-  /// The ids of the settled questions. After `finish`, those with a refused answer come first.
+  /// The ids of the settled questions. After `finish`, those that may have a refusal come first.
   var settledIDs: [String] {
     let settled = questions.value.filter { $0.record.settlement != nil }
-    let withRefusals = settled.filter { !$0.record.refused.isEmpty }
-    let others = settled.filter(\.record.refused.isEmpty)
-    return (withRefusals + others).map(\.id)
+    return (settled.filter(\.mayHaveRefusal) + settled.filter { !$0.mayHaveRefusal }).map(\.id)
   }
 
   /// Asks questions on the `load` threads from `start`, and polls for settlements on the `pollers`
@@ -111,13 +113,13 @@ final class QuestionClients: Sendable {
   }
 
   private func run(_ plan: PlannedQuestion, _ number: Int, _ threads: ThreadGroup) {
-    guard let (id, call) = ask(plan, number, threads) else { return }
+    guard let (id, call, isRetried) = ask(plan, number, threads) else { return }
     // The node's deadline is later, so an answer that is on time here is also on time there.
     let deadline = call + plan.window.nanoseconds
     let index = questions.update {
       $0.append(
         TrackedQuestion(
-          id: id, askedAt: call,
+          id: id, askedAt: call, isRetried: isRetried,
           record: QuestionRecord(deadline: deadline, answerCount: plan.answers.count)))
       return $0.count - 1
     }
@@ -146,7 +148,7 @@ final class QuestionClients: Sendable {
   /// the first request.
   private func ask(
     _ plan: PlannedQuestion, _ number: Int, _ threads: ThreadGroup
-  ) -> (id: String, call: UInt64)? {
+  ) -> (id: String, call: UInt64, isRetried: Bool)? {
     let text = "Does question \(number + 1) of the drill settle?"
     let body: JSONValue = [
       "text": .string(text), "type": "boolean", "category": .string(Self.category),
@@ -162,7 +164,8 @@ final class QuestionClients: Sendable {
       if call.hasUnknownAttempt { clients.log.update { _ = $0.retriedQuestions.insert(text) } }
       if Self.isDeclined(call) { continue }
       let reply = clients.log.update { $0.record(call, .local) }
-      return reply?["id"]?.string.map { ($0, start) }
+      let isRetried = clients.log.read { $0.retriedQuestions.contains(text) }
+      return reply?["id"]?.string.map { ($0, start, isRetried) }
     }
     return nil
   }

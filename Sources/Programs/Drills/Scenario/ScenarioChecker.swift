@@ -147,7 +147,9 @@ struct ScenarioChecker {
   private func checkFigures(_ verdict: inout ControlVerdict) throws {
     let sample = Array(questions.settledIDs.prefix(FigureAudit.sampleMax))
     guard !sample.isEmpty else { return }
-    let audit = FigureAudit(questions: sample, nodes: members, target: injector.target)
+    let audit = FigureAudit(
+      questions: sample, nodes: members, target: injector.target,
+      comparesDeadlines: scenario.startsAtLatestVersion)
     verdict.expectations.append(try audit.run(context.signals))
   }
 

@@ -1,4 +1,5 @@
 internal import Histories
+internal import JSONText
 internal import Platform
 internal import ProgramKit
 
@@ -31,6 +32,8 @@ struct FigureAudit {
   let questions: [String]
   let nodes: [Int]
   let target: DrillTarget
+  /// Before protocol version 9, default reads may show a copy of the ask that the ledger refused.
+  let comparesDeadlines: Bool
 
   /// Checks until no discrepancy remains, or the timeout passes: a late answer is in the figures
   /// until the ledger has executed it, which may follow convergence.
@@ -69,6 +72,11 @@ struct FigureAudit {
     -> String?
   {
     if answers.contains(where: { $0.standing == .pending }) { return "an answer is pending" }
+    if comparesDeadlines {
+      let deadline = try client.get(path)["deadline"]
+      let finalDeadline = try client.get("\(path)?consistency=final")["deadline"]
+      guard deadline == finalDeadline else { return "the deadline is not the ledger's" }
+    }
     let accepted = answers.filter { $0.standing == .accepted }
     let countedTotal = accepted.count(where: \.isCounted)
     let revealedTotal = accepted.count { !$0.isHidden }

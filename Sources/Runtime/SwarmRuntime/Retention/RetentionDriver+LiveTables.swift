@@ -66,6 +66,7 @@ extension RetentionDriver {
       let driver = swarm.retention
       driver.liveTables.isReading = false
       guard case .success(let batch) = result, batch.height <= driver.heightMax else { return }
+      guard swarm.withMachine({ $0.isReady(for: batch.page) }) else { return }
       driver.liveTables.cursor = batch.next
       swarm.step(.expired(batch.page))
     }

@@ -1,0 +1,58 @@
+internal import Operations
+internal import Primitives
+package import Records
+
+/// An ask that the ledger accepted, and that the live tables replaced with a refused copy because
+/// that has the smaller stamp (I16).
+///
+/// The copies of an ask that was retried at another node differ in a relative deadline. Judged by
+/// the refused copy, answers that the ledger accepts would count nowhere.
+package struct DisplacedAsk: Sendable {
+  /// The first protocol version in which the ledger lists such copies.
+  package static let protocolVersion: UInt16 = 9
+
+  /// The ledger's list of the refused copies.
+  package static let schema = TableSchema(
+    number: 159, name: "displacing_ask",
+    columns: [
+      .init("question", .bytes), .init("lane", .bytes), .init("number", .integer),
+      .init("place", .integer),
+    ], keyColumnCount: 4, residency: .diskOnly, lifetime: .question)
+
+  fileprivate let question: PreparedQuestion
+  fileprivate let stamp: OperationStamp
+  /// The bundle of the refused copy. The live tables must apply it first, or it would win again.
+  package let refusedCopy: LanePosition
+
+  /// Reads the ask for a row of `schema`. `read` returns the ledger's row of a question in a table.
+  package init(_ row: Row, read: (TableSchema, QuestionID) throws -> Row?) throws {
+    let id: QuestionID = try row.identifier(0)
+    guard case .bytes(let bytes) = row[1], let lane = Digest(bytes),
+      case .integer(let number) = row[2], let postingRow = try read(QuestionRow.schema, id)
+    else { throw RestoreError(row.table, .badValue(column: 0)) }
+    var accepted = try QuestionRow(postingRow)
+    accepted.posting.terms = try read(LiveTables.formSchema, id).map {
+      try LiveTables.terms(
+        $0, policy: read(LiveTables.policySchema, id), labels: read(LiveTables.labelsSchema, id))
+    }
+    question = PreparedQuestion(accepted.posting, at: accepted.stamp)
+    stamp = accepted.stamp
+    refusedCopy = LanePosition(lane: LaneID(digest: lane), number: UInt64(bitPattern: number))
+  }
+}
+
+extension LiveTables {
+  /// The number of displaced asks that were reinstated since startup.
+  package var reinstatedAskCount: Int { expiry.reinstatedAsks }
+
+  /// Begins to apply a displaced ask as an operation of its own, which `resume` completes.
+  mutating func reinstate(_ ask: DisplacedAsk, into rows: inout [Row]) {
+    let id = ask.question.posting.question
+    guard let current = question(id), current.stamp != ask.stamp else { return }
+    totals.appliedOperations += 1
+    expiry.reinstatedAsks += 1
+    work.isStepwise = true
+    changeFacts(of: id) { $0.store(ask.question, at: $0.lanes.compact(ask.stamp), into: &rows) }
+    work.isStepwise = false
+  }
+}

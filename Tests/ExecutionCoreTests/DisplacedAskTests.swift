@@ -1,0 +1,77 @@
+import AnswerCore
+import ExecutionCore
+import Operations
+import Primitives
+import Records
+import SwarmState
+import Testing
+
+/// Tests of an ask whose first copy becomes final after its retry.
+struct DisplacedAskTests {
+  private static let form = AnswerFormat(.integer)
+
+  /// Returns a history in which two answers follow the first copy's deadline, and ground truth
+  /// grades them.
+  private func retried(version: UInt16 = DisplacedAsk.protocolVersion) throws -> History {
+    var history = try History(version: version)
+    _ = try history.run(at: 1_500, (1...3).map { Make.register($0, .all) })
+    _ = try history.run(at: 4_000, [Make.ask(1, deadline: 7_000, form: Self.form)])
+    let answers = (2...3).map { Make.answer(1, by: $0, "4", form: Self.form) }
+    #expect(try history.run(at: 6_000, answers) == [.accepted, .accepted])
+    _ = try history.run(at: 6_500, [Make.resolve(1, by: 1, "4", form: Self.form)])
+    let first = Make.ask(1, deadline: 5_000, form: Self.form)
+    #expect(try history.run(at: 9_000, lane: 1, stamped: 2_000, [first]) == [.exists])
+    return history
+  }
+
+  /// Returns the live tables of a node that has applied all bundles, and then the ledger's page.
+  private func replayed(_ history: History) throws -> LiveTables {
+    var tables = LiveTables()
+    var rows: [Row] = []
+    for bundle in history.blocks.flatMap(\.bundles) { tables.apply(bundle, into: &rows) }
+    let read = RowLookup.reader(of: history.stored.entries.map(\.value))
+    let page = try ExpiryPage(history.rows(of: DisplacedAsk.schema), nextHeight: 0) {
+      read(RowLookup($0, $1)).first
+    }
+    for _ in 0..<2 { try tables.expire(page, into: &rows, reading: NoRows()) }
+    return tables
+  }
+
+  private func joined(_ history: History) throws -> LiveTables {
+    var restorer = StateRestorer(chain: History.chain, withLiveTables: true)
+    for entry in history.stored.entries { try restorer.add(entry.value) }
+    var rows: [Row] = []
+    return try restorer.finish(into: &rows).tables
+  }
+
+  @Test func `live tables end with the accepted ask, also after a snapshot or a restore`() throws {
+    let history = try retried()
+    #expect(history.ledger.summary.retention.lastExpiryHeight == history.ledger.height)
+    let tables = try replayed(history)
+    #expect(tables.question(Make.question(1))?.deadlineMilliseconds == 7_000)
+    #expect(tables.score(Make.agent(2)) == Score(answersCounted: 1, resolvedAnswers: 1, correct: 1))
+    #expect(tables.reinstatedAskCount == 1)
+    #expect(try joined(history).rowsDigest == tables.rowsDigest)
+    #expect(try joined(History(after: history)).rowsDigest == tables.rowsDigest)
+  }
+
+  @Test func `earlier protocol versions keep the smaller stamp`() throws {
+    let history = try retried(version: DisplacedAsk.protocolVersion - 1)
+    #expect(history.rows(of: DisplacedAsk.schema).isEmpty)
+    #expect(try joined(history).question(Make.question(1))?.deadlineMilliseconds == 5_000)
+  }
+
+  @Test func `a refused copy with a later stamp is not listed`() throws {
+    var history = try retried()
+    let third = Make.ask(1, deadline: 12_000, form: Self.form)
+    #expect(try history.run(at: 9_500, lane: 2, [third]) == [.exists])
+    #expect(history.rows(of: DisplacedAsk.schema).count == 1)
+  }
+
+  @Test func `the list entry goes with its question`() throws {
+    var history = try retried()
+    _ = try history.run(at: 10_000, [.retention(.erase(Make.question(1)))])
+    #expect(history.rows(of: LiveTables.tombstoneSchema).count == 1)
+    #expect(history.rows(of: DisplacedAsk.schema).isEmpty)
+  }
+}
