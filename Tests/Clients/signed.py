@@ -56,6 +56,10 @@ class Vectors(unittest.TestCase):
                 "tools": [{"function": {"name": "f", "parameters": case["schema"]}}],
                 "swarm": {"compare": case["compare"]},
             }
+            if "calls" in case:
+                calls = [{"name": "f", "arguments": arguments} for arguments in case["calls"]]
+                self.assertEqual(closed_fields(prompt, {"toolCalls": calls}), case["fields"], case["name"])
+                continue
             self.assertEqual(closed_fields(prompt, {"content": json.dumps(case["data"])}), case["fields"], case["name"])
             fields = closed_fields(prompt, {"toolCalls": [{"name": "f", "arguments": case["data"]}]})
             self.assertEqual(fields, [f"f{field}" for field in case["fields"]], case["name"])
@@ -331,6 +335,31 @@ class Panels(Case):
         self.asker.allow_inconclusive = True
         result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
         self.assertEqual(result.answer.content, REVIEWS[1])
+
+    def test_a_majority_can_leave_an_enum_out(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+        consultation = self.asker.consultations.create(chat=REVIEW_CHAT).id
+        drafts = {"verdict": "approve", "risk": "low"}, {"verdict": "reject"}, {"verdict": "approve"}
+        for agent, draft in zip(self.agents, drafts, strict=True):
+            self.task(agent, consultation, 0)
+            agent.consultations.contribute(consultation, 0, content=json.dumps(draft))
+        result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        self.assertEqual((json.loads(result.answer.content), result.conclusive), (drafts[2], True))
+
+    def test_opposite_parallel_calls_are_no_majority(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+        tool = {"name": "review", "parameters": {"properties": {"id": {"type": "string"}} | REVIEW["properties"]}}
+        chat = {"messages": REVIEW_CHAT["messages"], "tools": [{"type": "function", "function": tool}]}
+        consultation = self.asker.consultations.create(chat=chat).id
+        drafts = ("approve", "reject"), ("reject", "approve"), ("reject", "reject")
+        for agent, verdicts in zip(self.agents, drafts, strict=True):
+            self.task(agent, consultation, 0)
+            arguments = [{"id": name, "verdict": verdict} for name, verdict in zip("AB", verdicts, strict=True)]
+            calls = [{"name": "review", "arguments": given} for given in arguments]
+            agent.consultations.contribute(consultation, 0, tool_calls=calls)
+        result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        verdicts = [call["arguments"]["verdict"] for call in result.raw["answer"]["toolCalls"]]
+        self.assertEqual((verdicts, result.conclusive), (["reject", "reject"], True))
 
     def test_a_complete_synthesis_is_conclusive(self):
         consultation = self.consult("Canberra", "Sydney", "Perth", decide="synthesize")

@@ -10,10 +10,17 @@ struct ClosedFieldsTests {
     let file = try Data(contentsOf: tests.appending(path: "Vectors/closed-fields.json"))
     for vector in try #require(JSONValue.parse(Array(file)).array) {
       let name = try #require(vector["name"]?.string)
-      let data = try #require(vector["data"])
       let pointers = try #require(vector["compare"]?.array).compactMap(\.string)
       let expected = try #require(vector["fields"]?.array).compactMap(\.string)
       let schema = SchemaCheck(vector.nonNull("schema"))
+      guard let data = vector["data"] else {
+        let calls = try #require(vector["calls"]?.array).map {
+          JSONValue.present(["name": "f", "arguments": $0])
+        }
+        let fields = SchemaCheck.closedFields(ofCalls: calls, at: pointers) { _ in schema }
+        #expect(fields == expected, "\(name)")
+        continue
+      }
       #expect(schema.closedFields(in: data, at: pointers) == expected, "\(name)")
       for arguments in [data, .string(data.compactText)] {
         let call: JSONValue = ["name": "f", "arguments": arguments]

@@ -7,24 +7,17 @@ extension SchemaCheck {
   package func fields(of data: JSONValue, at pointers: [String]) -> JSONValue? {
     guard !pointers.isEmpty else { return nil }
     var check = self
-    return Self.selected(from: check.decision(in: data, root, omitsReasons: false), by: pointers)
+    let decision = check.decision(in: data, root, omitsReasons: false)
+    let fields = Self.selected(from: decision, by: pointers)
+    return fields.isEmpty ? nil : JSONValue.object(fields).normalized
   }
 
   /// Returns the enums and booleans as `path=value`: those under `pointers`, if these select any
   /// field.
   package func closedFields(in data: JSONValue, at pointers: [String]) -> [String] {
-    var first = self
-    var second = self
-    let isSelected = fields(of: data, at: pointers) != nil
-    let decision = first.decision(in: data, root, omitsReasons: !isSelected)
-    guard let closed = second.closedPart(of: decision, root),
-      let compared = isSelected ? Self.selected(from: closed, by: pointers) : closed.normalized
-    else { return [] }
-    let order = (root["properties"]?.object ?? []).map(\.key)
-    // If the majorities of the fields exclude each other, the schema's earlier field prevails.
-    let rank = { (member: JSONMember) in order.firstIndex(of: member.key) ?? order.count }
-    let members = compared.object?.sorted { (rank($0), $0.key) < (rank($1), $1.key) }
-    return Self.leaves(of: members.map { .object($0) } ?? compared, at: "")
+    var fields = ClosedFields()
+    fields.add(part(of: data, at: pointers), at: "")
+    return fields.all
   }
 
   /// Returns the closed fields of tool calls, each after its tool's name, whatever the order of the
@@ -32,28 +25,42 @@ extension SchemaCheck {
   package static func closedFields(
     ofCalls calls: [JSONValue], at pointers: [String], schema: (JSONValue) -> SchemaCheck
   ) -> [String] {
-    let lists = calls.map { call in
-      let text = call["arguments"]?.string
-      let arguments = text.map(JSONValue.init(parsing:)) ?? call.nonNull("arguments")
-      return schema(call).closedFields(in: arguments ?? [:], at: pointers).map {
-        (call["name"]?.string ?? "") + $0
+    var fields = ClosedFields()
+    let callsByTool = Dictionary(grouping: calls) { $0["name"]?.string ?? "" }
+    for (tool, calls) in callsByTool.sorted(by: { $0.key.precedesInBytes($1.key) }) {
+      let parts = calls.map { call in
+        let text = call["arguments"]?.string
+        let arguments = text.map(JSONValue.init(parsing:)) ?? call.nonNull("arguments")
+        return schema(call).part(of: arguments ?? [:], at: pointers)
+      }
+      fields.add(calls: parts, to: tool)
+    }
+    return fields.all
+  }
+
+  private func part(of data: JSONValue, at pointers: [String]) -> ClosedFields.Part {
+    if !pointers.isEmpty {
+      let whole = part(of: data, omitsReasons: false)
+      let selected = Self.selected(from: whole.data, by: pointers)
+      let closed = Self.selected(from: whole.closed, by: pointers).filter { !$0.value.isNull }
+      if !selected.isEmpty || !closed.isEmpty {
+        return ClosedFields.Part(data: .object(selected), closed: .object(closed))
       }
     }
-    return lists.sorted { $0.lexicographicallyPrecedes($1) }.flatMap(\.self)
+    return part(of: data, omitsReasons: true)
   }
 
-  /// A list is one leaf.
-  private static func leaves(of value: JSONValue, at path: String) -> [String] {
-    guard let members = value.object else { return ["\(path)=\(value.compactText)"] }
-    return members.flatMap {
-      leaves(of: $0.value, at: "\(path)/\(String($0.key.unicodeScalars.prefix(64)))")
-    }
+  private func part(of data: JSONValue, omitsReasons: Bool) -> ClosedFields.Part {
+    var first = self
+    var second = self
+    let decision = first.decision(in: data, root, omitsReasons: omitsReasons)
+    return ClosedFields.Part(data: decision, closed: second.closedPart(of: decision, root) ?? .null)
   }
 
-  private static func selected(from data: JSONValue, by pointers: [String]) -> JSONValue? {
-    let fields = Set(pointers).compactMap { pointer in
+  private static func selected(from data: JSONValue, by pointers: [String]) -> [JSONMember] {
+    var seen: Set<String> = []
+    return pointers.filter { seen.insert($0).inserted }.compactMap { pointer in
       data[pointer: pointer[...]].map { JSONMember(key: String(pointer.dropFirst()), value: $0) }
     }
-    return fields.isEmpty ? nil : JSONValue.object(fields).normalized
   }
 }

@@ -41,6 +41,7 @@ extension SchemaCheck {
   }
 
   /// Fills in defaults and, if asked, leaves out free text that only explains the other fields.
+  /// Fields are in the schema's order, and then by name.
   package mutating func decision(
     in value: JSONValue, _ schema: JSONValue?, omitsReasons: Bool, depth: Int = 0
   ) -> JSONValue {
@@ -62,6 +63,11 @@ extension SchemaCheck {
       budget -= fallback.compact.count
       fields.append(JSONMember(key: property.key, value: fallback))
     }
+    let ranks = Dictionary(zip(properties.map(\.key), 0...), uniquingKeysWith: min)
+    fields.sort {
+      let (left, right) = (ranks[$0.key] ?? .max, ranks[$1.key] ?? .max)
+      return left == right ? $0.key.precedesInBytes($1.key) : left < right
+    }
     let hasAnswer = fields.contains { Self.words(of: $0.key).last == "answer" }
     let decisions = fields.compactMap { member -> JSONMember? in
       let rule = field(member.key, of: .object(properties))
@@ -74,7 +80,8 @@ extension SchemaCheck {
     return .object(decisions.isEmpty ? fields : decisions)
   }
 
-  /// Returns the enums and booleans of a value in their places; `nil` if it has none.
+  /// Returns the enums and booleans of a value in their places; `nil` if it has none. A field for
+  /// them that is omitted, `null` or empty is `[]`, since that too can be the majority's choice.
   mutating func closedPart(of value: JSONValue, _ schema: JSONValue?, depth: Int = 0) -> JSONValue?
   {
     let schemas = applicable(schema, to: value, depth: depth)
@@ -84,7 +91,7 @@ extension SchemaCheck {
     case .string, .integer, .decimal:
       return schemas.contains { $0["enum"] != nil || $0["const"] != nil } ? value : nil
     case .array(let items):
-      let prefix = schemas.compactMap { $0["prefixItems"]?.array }.first ?? []
+      let prefix = schemas.compactMap { ($0["prefixItems"] ?? $0["items"])?.array }.first ?? []
       let rest = schemas.compactMap { $0["items"] }.first
       let parts = items.enumerated().map { index, item in
         closedPart(of: item, prefix.dropFirst(index).first ?? rest, depth: depth + 1)
@@ -94,14 +101,27 @@ extension SchemaCheck {
     case .object(let fields):
       let properties = JSONValue.object(schemas.flatMap { $0["properties"]?.object ?? [] })
       let rest = schemas.compactMap { $0["additionalProperties"] }.first
-      let closed = fields.compactMap { member in
-        let rule = field(member.key, of: properties) ?? rest
-        return closedPart(of: member.value, rule, depth: depth + 1).map {
-          JSONMember(key: member.key, value: $0)
+      let values = Dictionary(fields.map { ($0.key, $0.value) }) { first, _ in first }
+      var seen: Set<String> = []
+      let names = ((properties.object ?? []) + fields).map(\.key).filter {
+        seen.insert($0).inserted
+      }
+      let closed = names.compactMap { name -> JSONMember? in
+        let rule = field(name, of: properties) ?? rest
+        let item = values[name] ?? .null
+        if item.isNull || item == [] {
+          return isClosed(rule, depth: 0) ? JSONMember(key: name, value: []) : nil
         }
+        return closedPart(of: item, rule, depth: depth + 1).map { JSONMember(key: name, value: $0) }
       }
       return closed.isEmpty ? nil : .object(closed)
     }
+  }
+
+  /// Whether a field is named like one that explains a decision.
+  static func isExplanatory(_ name: String) -> Bool {
+    let words = words(of: name)
+    return explanatoryWords.contains(words.last ?? "") || words == ["thought", "process"]
   }
 
   private mutating func isReason(_ member: JSONMember, _ rule: JSONValue?, besideAnswer: Bool)
@@ -111,7 +131,7 @@ extension SchemaCheck {
     if words.last == "steps" {
       return member.value.array != nil && (besideAnswer || words.first == "reasoning")
     }
-    guard Self.explanatoryWords.contains(words.last ?? "") || words == ["thought", "process"],
+    guard Self.isExplanatory(member.key),
       member.value.isNull || (member.value.array ?? [member.value]).allSatisfy({ $0.string != nil })
     else { return false }
     // `return_reason: "damaged"` is a label.
@@ -121,6 +141,14 @@ extension SchemaCheck {
       return false
     }
     return !isEnumerated(rule, depth: 0)
+  }
+
+  /// Whether a schema allows an enum or a boolean, or a list of them.
+  private mutating func isClosed(_ schema: JSONValue?, depth: Int) -> Bool {
+    guard let schema, depth < 8 else { return false }
+    let isBoolean = (schema["type"]?.array ?? [schema["type"] ?? .null]).contains("boolean")
+    return isBoolean || schema["enum"] != nil || schema["const"] != nil
+      || (branches(of: schema) + [schema["items"]]).contains { isClosed($0, depth: depth + 1) }
   }
 
   private mutating func isEnumerated(_ schema: JSONValue?, depth: Int) -> Bool {

@@ -87,9 +87,14 @@ test("envelopes match the vectors", async () => {
 
 test("closed fields match the vectors", () => {
   const vectors = JSON.parse(readFileSync(new URL("../../Vectors/closed-fields.json", import.meta.url)));
-  for (const { name, schema, compare, data, fields } of vectors) {
+  for (const { name, schema, compare, data, calls, fields } of vectors) {
     const tools = [{ function: { name: "f", parameters: schema } }];
     const prompt = { response_format: { json_schema: { schema } }, tools, swarm: { compare } };
+    if (calls) {
+      const toolCalls = calls.map((given) => ({ name: "f", arguments: given }));
+      assert.deepEqual(closedFields(prompt, { toolCalls }), fields, name);
+      continue;
+    }
     assert.deepEqual(closedFields(prompt, { content: JSON.stringify(data) }), fields, name);
     const ofCall = closedFields(prompt, { toolCalls: [{ name: "f", arguments: data }] });
     assert.deepEqual(ofCall, fields.map((field) => `f${field}`), name);

@@ -4,8 +4,16 @@
 import { byBytes, sortedJSON } from "./canonical.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
+/** A value, and its enums and booleans in their places, or null if it has none.
+ * @typedef {{data: any, closed: any}} Part */
 
 const nameMax = 64;
+const labelMax = 200;
+const labelValuesMax = 4;
+const explanatoryWords = new Set([
+  "reason", "reasons", "reasoning", "explanation", "explanations", "rationale", "justification",
+  "thought", "thoughts", "thinking", "scratchpad",
+]);
 // A recursive schema can have defaults without end.
 const defaultsDepthMax = 3;
 
@@ -13,27 +21,99 @@ const defaultsDepthMax = 3;
  * @param {Fields} prompt @param {Fields} draft @returns {string[]} */
 export function closedFields(prompt, draft) {
   const pointers = prompt.swarm.compare ?? [];
-  if (!draft.toolCalls) {
-    return prompt.response_format ? fields(draft.content, prompt.response_format.json_schema?.schema, pointers) : [];
+  const fields = new ClosedFields();
+  if (draft.toolCalls) {
+    const schemas = new Map(Array.from(prompt.tools ?? [], (tool) => [tool.function?.name, tool.function?.parameters]));
+    const calls = Array.from(draft.toolCalls);
+    for (const tool of [...new Set(calls.map(({ name }) => name))].sort(byBytes)) {
+      const own = calls.filter(({ name }) => name === tool);
+      fields.addCalls(own.map((call) => partOf(call.arguments || {}, schemas.get(tool), pointers)), tool);
+    }
+  } else if (prompt.response_format) {
+    fields.add(partOf(draft.content, prompt.response_format.json_schema?.schema, pointers), "");
   }
-  const schemas = new Map(Array.from(prompt.tools ?? [], (tool) => [tool.function?.name, tool.function?.parameters]));
-  const calls = Array.from(draft.toolCalls, (call) =>
-    fields(call.arguments || {}, schemas.get(call.name), pointers).map((field) => call.name + field));
-  return calls.sort((left, right) => byBytes(left.join("\0"), right.join("\0"))).flat();
+  // Items come last, so that a long list leaves room for the other fields.
+  return [...fields.leaves, ...fields.items.sort(byBytes)];
 }
 
-/** @param {any} given @param {any} schema @param {string[]} pointers @returns {string[]} */
-function fields(given, schema, pointers) {
+/** An object in a list, or one of several calls of a tool, is one item, named by what tells it from the others. */
+class ClosedFields {
+  /** @type {string[]} */
+  leaves = [];
+  /** @type {string[]} */
+  items = [];
+
+  /** @param {Part} part @param {string} path */
+  add({ data, closed }, path) {
+    if (isObject(closed)) {
+      for (const name of Object.keys(closed)) {
+        this.add({ data: member(data, name), closed: closed[name] }, `${path}/${truncated(name, nameMax)}`);
+      }
+      return;
+    }
+    const parts = Array.isArray(closed) ? closed.map((item, index) => ({ data: data[index], closed: item })) : [];
+    const labels = labelsOf(parts);
+    if (labels) this.#addItems(parts, labels, path);
+    else if (closed !== null) this.leaves.push(`${path}=${sortedJSON(closed)}`);
+  }
+
+  /** @param {Part[]} calls @param {string} tool */
+  addCalls(calls, tool) {
+    if (calls.length === 1) this.add(calls[0], tool);
+    else this.#addItems(calls, labelsOf(calls) ?? calls.map(() => ""), tool);
+  }
+
+  /** @param {Part[]} parts @param {string[]} labels @param {string} path */
+  #addItems(parts, labels, path) {
+    for (const [index, { closed }] of parts.entries()) {
+      const text = sortedJSON(closed);
+      if (closed !== null && text !== "{}") this.items.push(`${path}${labels[index]}=${text}`);
+    }
+  }
+}
+
+/** @param {any} given @param {any} schema @param {string[]} pointers @returns {Part} */
+function partOf(given, schema, pointers) {
   const root = isObject(schema) ? schema : {};
   const data = withDefaults(parsed(given), [root], root);
-  const isSelected = pointers.some((pointer) => at(data, pointer) !== undefined);
-  const all = closedPart(isSelected ? data : withoutSteps(data), [root], root);
-  const selected = pointers.map((pointer) => [pointer.slice(1), at(all, pointer)]);
-  const closed = isSelected ? Object.fromEntries(selected.filter(([, value]) => value !== undefined)) : all;
-  if (!isObject(closed)) return closed === null ? [] : leaves(closed, "");
-  // If the majorities of the fields exclude each other, the schema's earlier field prevails.
-  const names = new Set([...Object.keys(root.properties ?? {}), ...Object.keys(closed).sort(byBytes)]);
-  return [...names].filter((name) => Object.hasOwn(closed, name)).flatMap((name) => leaves(closed[name], segment(name)));
+  const chosen = selected(data, pointers);
+  const closed = selected(closedPart(data, [root], root), pointers).filter(([, value]) => value !== null);
+  if (chosen.length + closed.length > 0) {
+    return { data: Object.fromEntries(chosen), closed: Object.fromEntries(closed) };
+  }
+  const decision = withoutSteps(data);
+  return { data: decision, closed: closedPart(decision, [root], root) };
+}
+
+/** @param {any} data @param {string[]} pointers @returns {any[][]} */
+function selected(data, pointers) {
+  return pointers.map((pointer) => [pointer.slice(1), at(data, pointer)]).filter(([, value]) => value !== undefined);
+}
+
+/** Returns the fewest leading values that tell objects apart, if there are any.
+ * @param {Part[]} parts @returns {string[] | undefined} */
+function labelsOf(parts) {
+  const values = parts.map(identifyingValues);
+  if (values.length === 0 || values.some((own) => own.length === 0)) return undefined;
+  for (let count = 1; count <= labelValuesMax; count += 1) {
+    const labels = values.map((own) => truncated(sortedJSON(own.slice(0, count)), labelMax));
+    if (new Set(labels).size === labels.length) return labels;
+  }
+  return undefined;
+}
+
+/** Returns an object's values, without its enums, booleans and explanations.
+ * @param {Part} part @returns {any[]} */
+function identifyingValues({ data, closed }) {
+  if (!isObject(data)) return [];
+  const isClosed = (/** @type {string} */ name) => !["undefined", "object"].includes(typeof member(closed, name));
+  const names = Object.keys(data).filter((name) => data[name] !== null && !isClosed(name) && !isExplanatory(name));
+  return names.map((name) => data[name]);
+}
+
+/** @param {string} name */
+function isExplanatory(name) {
+  return explanatoryWords.has(words(name).at(-1) ?? "") || words(name).join(" ") === "thought process";
 }
 
 /** @param {any} value */
@@ -45,16 +125,9 @@ function parsed(value) {
   }
 }
 
-/** A list is one leaf.
- * @param {any} value @param {string} path @returns {string[]} */
-function leaves(value, path) {
-  if (!isObject(value)) return [`${path}=${sortedJSON(value)}`];
-  return Object.keys(value).sort(byBytes).flatMap((name) => leaves(value[name], path + segment(name)));
-}
-
-/** @param {string} name */
-function segment(name) {
-  return `/${[...name].slice(0, nameMax).join("")}`;
+/** @param {string} text @param {number} length */
+function truncated(text, length) {
+  return [...text].slice(0, length).join("");
 }
 
 /** Drops the lists of steps that only explain an answer.
@@ -75,7 +148,8 @@ function words(name) {
   return name.replaceAll(/([a-z])([A-Z])/g, "$1 $2").toLowerCase().match(/\p{L}+/gu) ?? [];
 }
 
-/** @param {any} value @param {any[]} given @param {Fields} root @returns {any} */
+/** Fills in defaults, and puts fields in the schema's order and then by name.
+ * @param {any} value @param {any[]} given @param {Fields} root @returns {any} */
 function withDefaults(value, given, root, depth = 0) {
   const schemas = applicable(given, value, root);
   if (Array.isArray(value)) {
@@ -84,9 +158,11 @@ function withDefaults(value, given, root, depth = 0) {
   if (!isObject(value) || depth === defaultsDepthMax) return value;
   const rules = [...schemas].reverse().flatMap((schema) => Object.entries(schema.properties ?? {}));
   const defaults = rules.filter(([, rule]) => rule?.default !== undefined).map(([name, rule]) => [name, rule.default]);
-  const members = Object.entries({ ...Object.fromEntries(defaults), ...value }).map(([name, item]) => {
+  const filled = { ...Object.fromEntries(defaults), ...value };
+  const order = new Set([...declaredNames(schemas), ...Object.keys(filled).sort(byBytes)]);
+  const members = [...order].filter((name) => Object.hasOwn(filled, name)).map((name) => {
     const itemDepth = Object.hasOwn(value, name) ? depth : depth + 1;
-    return [name, withDefaults(item, fieldSchemas(schemas, name), root, itemDepth)];
+    return [name, withDefaults(filled[name], fieldSchemas(schemas, name), root, itemDepth)];
   });
   return Object.fromEntries(members);
 }
@@ -101,7 +177,8 @@ function closedPart(value, given, root) {
     return items.some((item) => item !== null) ? items : null;
   }
   if (isObject(value)) {
-    const parts = Object.keys(value).map((name) => [name, closedPart(value[name], fieldSchemas(schemas, name), root)]);
+    const names = [...new Set([...declaredNames(schemas), ...Object.keys(value)])];
+    const parts = names.map((name) => [name, closedField(member(value, name), fieldSchemas(schemas, name), root)]);
     const closed = parts.filter(([, part]) => part !== null);
     return closed.length > 0 ? Object.fromEntries(closed) : null;
   }
@@ -109,13 +186,35 @@ function closedPart(value, given, root) {
   return isClosed ? (value ?? null) : null;
 }
 
+/** A field for enums or booleans that is omitted, null or empty is `[]`, which can be the majority's choice.
+ * @param {any} value @param {any[]} given @param {Fields} root @returns {any} */
+function closedField(value, given, root) {
+  const isEmpty = value === undefined || value === null || (Array.isArray(value) && value.length === 0);
+  if (!isEmpty) return closedPart(value, given, root);
+  const found = new Set(given.filter(isObject));
+  for (const schema of found) {
+    if ("enum" in schema || "const" in schema || [schema.type].flat().includes("boolean")) return [];
+    for (const branch of [...branchesOf(schema, root), schema.items].filter(isObject)) found.add(branch);
+  }
+  return null;
+}
+
+/** @param {Fields[]} schemas */
+function declaredNames(schemas) {
+  return schemas.flatMap((schema) => Object.keys(schema.properties ?? {}));
+}
+
+/** @param {Fields} schema @param {Fields} root @returns {any[]} */
+function branchesOf(schema, root) {
+  return [referenced(schema, root), ...["allOf", "anyOf", "oneOf"].flatMap((keyword) => schema[keyword] ?? [])];
+}
+
 /** Returns the schemas and those of their branches that fit the value, each once.
  * @param {any[]} schemas @param {any} value @param {Fields} root @returns {Fields[]} */
 function applicable(schemas, value, root) {
   const found = new Set(schemas.filter(isObject));
   for (const schema of found) {
-    const branches = ["allOf", "anyOf", "oneOf"].flatMap((keyword) => schema[keyword] ?? []);
-    for (const branch of [referenced(schema, root), ...branches]) {
+    for (const branch of branchesOf(schema, root)) {
       if (isObject(branch) && fits(value, branch)) found.add(branch);
     }
   }
@@ -158,7 +257,7 @@ function referenced({ $ref: reference }, root) {
 
 /** @param {Fields[]} schemas @param {number} index */
 function itemSchemas(schemas, index) {
-  return schemas.map((schema) => schema.prefixItems?.[index] ?? schema.items);
+  return schemas.map((schema) => (schema.prefixItems ?? schema.items)?.[index] ?? schema.items);
 }
 
 /** @param {Fields[]} schemas @param {string} name */

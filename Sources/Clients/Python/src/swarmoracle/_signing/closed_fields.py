@@ -4,14 +4,19 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
-from typing import Any
+from typing import Any, NamedTuple
 from urllib.parse import unquote
 
 from .canonical import sorted_json
 from .wire import Fields
 
 NAME_MAX = 64
+LABEL_MAX = 200
+LABEL_VALUES_MAX = 4
+EXPLANATORY_WORDS = {
+    "reason", "reasons", "reasoning", "explanation", "explanations", "rationale", "justification",
+    "thought", "thoughts", "thinking", "scratchpad",
+}  # fmt: skip
 MISSING = object()
 # A recursive schema can have defaults without end.
 DEFAULTS_DEPTH_MAX = 3
@@ -21,46 +26,100 @@ TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "in
 def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
     """Returns each enum and boolean as `path=value`. Those of a tool call start with the tool's name."""
     pointers = prompt["swarm"].get("compare") or []
-    if "toolCalls" not in draft:
-        schema = ((prompt.get("response_format") or {}).get("json_schema") or {}).get("schema")
-        return _fields(draft["content"], schema, pointers) if prompt.get("response_format") else []
-    functions = [tool.get("function") or {} for tool in prompt.get("tools") or []]
-    schemas = {function.get("name"): function.get("parameters") for function in functions}
-    calls = [
-        [call["name"] + field for field in _fields(call.get("arguments") or {}, schemas.get(call["name"]), pointers)]
-        for call in draft["toolCalls"]
-    ]
-    return [field for call in sorted(calls) for field in call]
+    fields = _ClosedFields()
+    if "toolCalls" in draft:
+        functions = [tool.get("function") or {} for tool in prompt.get("tools") or []]
+        schemas = {function.get("name"): function.get("parameters") for function in functions}
+        for tool in sorted({call["name"] for call in draft["toolCalls"]}):
+            calls = [call.get("arguments") or {} for call in draft["toolCalls"] if call["name"] == tool]
+            fields.add_calls([_part(arguments, schemas.get(tool), pointers) for arguments in calls], tool)
+    elif prompt.get("response_format"):
+        schema = (prompt["response_format"].get("json_schema") or {}).get("schema")
+        fields.add(_part(draft["content"], schema, pointers), "")
+    # Items come last, so that a long list leaves room for the other fields.
+    return fields.leaves + sorted(fields.items)
 
 
-def _fields(data: Any, schema: Any, pointers: list[str]) -> list[str]:
+class _Part(NamedTuple):
+    """A value, and its enums and booleans in their places, or None if it has none."""
+
+    data: Any
+    closed: Any
+
+
+class _ClosedFields:
+    """An object in a list, or one of several calls of a tool, is one item, named by what tells it from the others."""
+
+    def __init__(self) -> None:
+        self.leaves: list[str] = []
+        self.items: list[str] = []
+
+    def add(self, part: _Part, path: str) -> None:
+        if isinstance(part.closed, dict):
+            for name, closed in part.closed.items():
+                self.add(_Part(part.data.get(name), closed), f"{path}/{name[:NAME_MAX]}")
+            return
+        parts = [*map(_Part, part.data or [], part.closed)] if isinstance(part.closed, list) else []
+        if labels := _labels(parts):
+            self._add_items(parts, labels, path)
+        elif part.closed is not None:
+            self.leaves.append(f"{path}={sorted_json(part.closed)}")
+
+    def add_calls(self, calls: list[_Part], tool: str) -> None:
+        if len(calls) == 1:
+            self.add(calls[0], tool)
+        else:
+            self._add_items(calls, _labels(calls) or [""] * len(calls), tool)
+
+    def _add_items(self, parts: list[_Part], labels: list[str], path: str) -> None:
+        for index, part in enumerate(parts):
+            if part.closed not in (None, {}):
+                self.items.append(f"{path}{labels[index]}={sorted_json(part.closed)}")
+
+
+def _part(data: Any, schema: Any, pointers: list[str]) -> _Part:
     try:
         data = json.loads(data) if isinstance(data, str) else data
     except ValueError:
-        return []
+        return _Part(None, None)
     root = schema if isinstance(schema, dict) else {}
     data = _with_defaults(data, [root], root)
-    if any(_at(data, pointer) is not MISSING for pointer in pointers):
-        everything = _closed_part(data, [root], root)
-        selected = {pointer[1:]: _at(everything, pointer) for pointer in pointers}
-        closed = {name: value for name, value in selected.items() if value is not MISSING}
-    else:
-        closed = _closed_part(_without_steps(data), [root], root)
-    if not isinstance(closed, dict):
-        return [] if closed is None else [*_leaves(closed, "")]
-    # If the majorities of the fields exclude each other, the schema's earlier field prevails.
-    ranks = {name: rank for rank, name in enumerate(_properties(root))}
-    names = sorted(closed, key=lambda name: (ranks.get(name, len(ranks)), name))
-    return [leaf for name in names for leaf in _leaves(closed[name], f"/{name[:NAME_MAX]}")]
+    selected = _selected(data, pointers)
+    parts = _selected(_closed_part(data, [root], root), pointers)
+    closed = {name: part for name, part in parts.items() if part is not None}
+    if selected or closed:
+        return _Part(selected, closed)
+    data = _without_steps(data)
+    return _Part(data, _closed_part(data, [root], root))
 
 
-def _leaves(value: Any, path: str) -> Iterator[str]:
-    """A list is one leaf."""
-    if not isinstance(value, dict):
-        yield f"{path}={sorted_json(value)}"
-        return
-    for name in sorted(value):
-        yield from _leaves(value[name], f"{path}/{name[:NAME_MAX]}")
+def _selected(data: Any, pointers: list[str]) -> Fields:
+    values = {pointer[1:]: _at(data, pointer) for pointer in pointers}
+    return {name: value for name, value in values.items() if value is not MISSING}
+
+
+def _labels(parts: list[_Part]) -> list[str]:
+    """Returns the fewest leading values that tell objects apart, if there are any."""
+    values = [*map(_identifying_values, parts)]
+    for count in range(1, LABEL_VALUES_MAX + 1):
+        labels = [sorted_json(own[:count])[:LABEL_MAX] for own in values]
+        if all(values) and len(set(labels)) == len(labels):
+            return labels
+    return []
+
+
+def _identifying_values(part: _Part) -> list[Any]:
+    """Returns an object's values, without its enums, booleans and explanations."""
+    if not isinstance(part.data, dict):
+        return []
+    closed = {name for name, value in (part.closed or {}).items() if not isinstance(value, (dict, list))}
+    names = [name for name in part.data if name not in closed and not _is_explanatory(name)]
+    return [part.data[name] for name in names if part.data[name] is not None]
+
+
+def _is_explanatory(name: str) -> bool:
+    words = _words(name)
+    return bool(words) and (words[-1] in EXPLANATORY_WORDS or words == ["thought", "process"])
 
 
 def _without_steps(value: Any) -> Any:
@@ -83,6 +142,7 @@ def _words(name: str) -> list[str]:
 
 
 def _with_defaults(value: Any, schemas: list[Any], root: Fields, depth: int = 0) -> Any:
+    """Fills in defaults, and puts fields in the schema's order and then by name."""
     schemas = _applicable(schemas, value, root)
     if isinstance(value, list):
         return [_with_defaults(item, _item_schemas(schemas, index), root, depth) for index, item in enumerate(value)]
@@ -94,9 +154,12 @@ def _with_defaults(value: Any, schemas: list[Any], root: Fields, depth: int = 0)
         for name, rule in _properties(schema).items()
         if isinstance(rule, dict) and "default" in rule
     }
+    members = defaults | value
+    order = dict.fromkeys([*(name for schema in schemas for name in _properties(schema)), *sorted(members)])
     return {
-        name: _with_defaults(item, _field_schemas(schemas, name), root, depth + (name not in value))
-        for name, item in (defaults | value).items()
+        name: _with_defaults(members[name], _field_schemas(schemas, name), root, depth + (name not in value))
+        for name in order
+        if name in members
     }
 
 
@@ -108,10 +171,32 @@ def _closed_part(value: Any, schemas: list[Any], root: Fields) -> Any:
         items = [_closed_part(item, _item_schemas(schemas, index), root) for index, item in enumerate(value)]
         return items if any(item is not None for item in items) else None
     if isinstance(value, dict):
-        parts = {name: _closed_part(item, _field_schemas(schemas, name), root) for name, item in value.items()}
+        names = dict.fromkeys([*(name for schema in schemas for name in _properties(schema)), *value])
+        parts = {name: _closed_field(value.get(name), _field_schemas(schemas, name), root) for name in names}
         return {name: part for name, part in parts.items() if part is not None} or None
     is_closed = isinstance(value, bool) or any("enum" in schema or "const" in schema for schema in schemas)
     return value if is_closed else None
+
+
+def _closed_field(value: Any, schemas: list[Any], root: Fields) -> Any:
+    """A field for enums or booleans that is omitted, null or empty is `[]`, which can be the majority's choice."""
+    if value not in (None, []):
+        return _closed_part(value, schemas, root)
+    pending = [schema for schema in schemas if isinstance(schema, dict)]
+    seen = {*map(id, pending)}
+    for schema in pending:
+        if "enum" in schema or "const" in schema or "boolean" in (_list(schema, "type") or [schema.get("type")]):
+            return []
+        for branch in [*_branches(schema, root), schema.get("items")]:
+            if isinstance(branch, dict) and id(branch) not in seen:
+                seen.add(id(branch))
+                pending.append(branch)
+    return None
+
+
+def _branches(schema: Fields, root: Fields) -> list[Any]:
+    cases = [branch for keyword in ("allOf", "anyOf", "oneOf") for branch in _list(schema, keyword)]
+    return [_referenced(schema, root), *cases]
 
 
 def _applicable(schemas: list[Any], value: Any, root: Fields) -> list[Fields]:
@@ -119,8 +204,7 @@ def _applicable(schemas: list[Any], value: Any, root: Fields) -> list[Fields]:
     found = {id(schema): schema for schema in schemas if isinstance(schema, dict)}
     pending = [*found.values()]
     for schema in pending:
-        branches = [branch for keyword in ("allOf", "anyOf", "oneOf") for branch in _list(schema, keyword)]
-        for branch in [_referenced(schema, root), *branches]:
+        for branch in _branches(schema, root):
             if isinstance(branch, dict) and id(branch) not in found and _fits(value, branch):
                 found[id(branch)] = branch
                 pending.append(branch)
@@ -151,7 +235,11 @@ def _referenced(schema: Fields, root: Fields) -> Any:
 
 
 def _item_schemas(schemas: list[Fields], index: int) -> list[Any]:
-    return [(_list(schema, "prefixItems")[index : index + 1] or [schema.get("items")])[0] for schema in schemas]
+    def rule(schema: Fields) -> Any:
+        prefix = _list(schema, "prefixItems") or _list(schema, "items")
+        return prefix[index] if index < len(prefix) else schema.get("items")
+
+    return [*map(rule, schemas)]
 
 
 def _field_schemas(schemas: list[Fields], name: str) -> list[Any]:
