@@ -41,8 +41,11 @@ extension ConsultationView {
     let isNarrowed = consultation.isDecidedByAction
     let choice =
       switch basis {
-      case .vote where isNarrowed && consultation.agreeingCount == 1, .order where isNarrowed:
+      case .vote where isNarrowed && consultation.agreeingCount == 1:
         " The vote on tools, enums and booleans left the draft of \(author)."
+      case .order where isNarrowed:
+        " Of the drafts with the leading tools, enums and booleans, panel order chose that of"
+          + " \(author)."
       case .vote: ""
       case .rank: " The ballots chose the draft of \(author)."
       case .synthesis: " The reviews approved the synthesis by \(author)."
