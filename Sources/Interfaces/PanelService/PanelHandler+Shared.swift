@@ -61,11 +61,12 @@ extension PanelHandler {
     let name =
       id?.description
       ?? pathName
-    return try find(id ?? ConsultationID(text: name)).map { consultation throws(APIProblem) in
+    let parsed = id ?? ConsultationID(text: name)
+    let advice =
+      parsed == nil ? "give its complete ID" : "if another node took it, retry shortly"
+    return try find(parsed).map { consultation throws(APIProblem) in
       guard let consultation else {
-        throw APIProblem(
-          .notFound,
-          "consultation \(name) not found on this node; if another node took it, retry shortly")
+        throw APIProblem(.notFound, "consultation \(name) not found on this node; \(advice)")
       }
       return consultation
     }

@@ -123,7 +123,8 @@ enum AgentCommands {
       .value("forfeit", "FRACTION", "fraction of its stake that a wrong answer loses (default: 0)"),
       .value("close-after-answers", "N", "close the question once it has N answers"),
       .value(
-        "respondents", "AGENTS", "comma-separated names or IDs of the only agents that may answer"),
+        "respondents", "AGENTS", "comma-separated names, IDs or ID prefixes of those who may answer"
+      ),
       .value("tag", "TEXT", "a tag by which lists can be filtered; may be repeated"),
       .flag("limit-newcomers", "limit the total weight of agents without a track record"),
       .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
