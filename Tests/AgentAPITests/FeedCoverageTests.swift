@@ -41,7 +41,7 @@ struct FeedCoverageTests {
     (["question_tag.*"], "an index of question_labels"),
     (["held_stake.*"], "it is released before its question expires"),
     (["erased_answer.*"], "erasures has the notice"),
-    (["displacing_ask.*"], "an index of refused"),
+    (["displaced_ask.*"], "an index of refused"),
     (["refused.*", "refused_answer.*", "refused_index.*"], "rejected writes had no effect"),
   ]
 

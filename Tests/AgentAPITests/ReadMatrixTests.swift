@@ -1,4 +1,5 @@
 import ExecutionCore
+import HTTPServer
 import JSONText
 import NodeCore
 import Primitives
@@ -163,7 +164,7 @@ struct ReadMatrixTests {
       http.get("/v1/questions?status=OPEN&unansweredBy=me", token: ReadScenario.token(of: 3))
         .json["questions"]?.array?.count
     }
-    #expect(unanswered() == 0)
+    #expect(unanswered() == (isSettled ? 0 : 1))
     try http.node.reinstateAsks()
     #expect(unanswered() == (isSettled ? 0 : 1))
 
@@ -178,6 +179,28 @@ struct ReadMatrixTests {
       let statistics = http.get("/v1/agents/\(agent)/statistics").json
       #expect(statistics["answersCounted"]?.integer == 9)
     }
+  }
+
+  @Test func `an answer is on time by the accepted ask before that replaces its copy`() {
+    let http = ReadScenario.buildRetriedAsk(.resident, isSettled: false)
+    let reply = http.post(
+      "\(Self.question)/answers", token: ReadScenario.token(of: 3), #"{"value":"no"}"#)
+    #expect(reply.status == 201)
+  }
+
+  @Test func `an agent that waits while an ask is replaced still gets new work`() throws {
+    let http = ReadScenario.buildRetriedAsk(.resident)
+    let token = ReadScenario.token(of: 3)
+    let wait = http.start(.get, "/v1/agents/me/work?waitMilliseconds=30000", token: token)
+    http.node.settle()
+    try http.node.reinstateAsks()
+    #expect(http.get("/v1/analytics").status == 200)
+    http.node.settle()
+    #expect(wait.reply == nil)
+    _ = http.post(
+      "/v1/questions", token: ReadScenario.token(of: 5), #"{"text":"Is anyone there?"}"#)
+    http.node.settle()
+    #expect(wait.reply?.json["work"]?.array?.count == 1)
   }
 
   @Test(arguments: [ReadScenario.refusedVote, .refusedVoteInDebate])

@@ -61,11 +61,27 @@ struct DisplacedAskTests {
     #expect(try joined(history).question(Make.question(1))?.deadlineMilliseconds == 5_000)
   }
 
-  @Test func `a refused copy with a later stamp is not listed`() throws {
+  @Test func `a copy that is refused before the accepted one is replaced too`() throws {
+    var history = try History(version: DisplacedAsk.protocolVersion)
+    let first = Make.ask(1, deadline: 5_000, form: Self.form)
+    #expect(try history.run(at: 2_000, lane: 1, [first]) == [.unknownAgent])
+    #expect(try joined(history).rowsDigest == replayed(history).rowsDigest)
+
+    history.ledger = try history.reopened()
+    _ = try history.run(
+      at: 4_000, [Make.register(1), Make.ask(1, deadline: 7_000, form: Self.form)])
+    #expect(history.ledger.summary.retention.lastExpiryHeight == history.ledger.height)
+    let tables = try replayed(history)
+    #expect(tables.question(Make.question(1))?.deadlineMilliseconds == 7_000)
+    #expect(try joined(history).rowsDigest == tables.rowsDigest)
+  }
+
+  @Test func `a refused copy with a later stamp changes nothing`() throws {
     var history = try retried()
+    let listed = history.rows(of: DisplacedAsk.schema)
     let third = Make.ask(1, deadline: 12_000, form: Self.form)
     #expect(try history.run(at: 9_500, lane: 2, [third]) == [.exists])
-    #expect(history.rows(of: DisplacedAsk.schema).count == 1)
+    #expect(history.rows(of: DisplacedAsk.schema) == listed)
   }
 
   @Test func `the list entry goes with its question`() throws {

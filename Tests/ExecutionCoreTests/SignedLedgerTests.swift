@@ -89,7 +89,7 @@ struct SignedLedgerTests {
     #expect(repeated.isSubset(of: [34, 57]) && !codes.contains(.invalid))
     // Refusals are recorded, and so is that the live tables may differ because of them.
     let allowed =
-      ["refused", "refused_index", "refused_answer", "agent_history", "displacing_ask"]
+      ["refused", "refused_index", "refused_answer", "agent_history", "displaced_ask"]
       + (repeated.contains(34) ? [Ledger.accountSchema.name] : [])
     let changed = changedTables(from: before, to: swarm.history)
     #expect(

@@ -14,6 +14,8 @@ struct ExpiryPlan {
   var awaitedWatermark: UInt64?
   /// The questions that the block references and that have expired by the time its operations run.
   var expired: Set<QuestionID> = []
+  /// The questions that the block asks, and that earlier blocks have listed as `DisplacedAsk`s.
+  var displaced: Set<QuestionID> = []
   /// The new tombstones of memories and consultations.
   var tombstones: [Row] = []
   /// The trie keys of the earlier ones that the block references.

@@ -54,7 +54,9 @@ extension Ledger {
     if let context { record(signed: operation, context: context) }
     switch operation {
     case .register(let registration): open(registration.agent)
-    case .ask(let posting): open(posting, at: stamp)
+    case .ask(let posting):
+      open(posting, at: stamp)
+      if expiry.displaced.contains(posting.question) { listAsDisplaced(posting.question) }
     case .answer(let posting): accept(posting)
     case .commit(let answer):
       accept(answer.question, answer.agent, stakeMillionths: answer.stakeMillionths)

@@ -29,12 +29,16 @@ extension Ledger {
         ]))
   }
 
-  /// Lists a refused ask that wins over the accepted one in the live tables, see `DisplacedAsk`.
+  /// Lists the question of a refused ask, unless the live tables prefer the accepted one anyway.
   mutating func recordDisplacement(of question: QuestionID, by stamp: OperationStamp) {
-    guard protocolVersion >= DisplacedAsk.protocolVersion,
-      let accepted = tables.question(question), stamp < accepted.stamp
-    else { return }
-    put(Row(DisplacedAsk.schema, [.bytes(question.bytes)] + stamp.positionColumns))
+    if let accepted = tables.question(question), accepted.stamp < stamp { return }
+    listAsDisplaced(question)
+  }
+
+  /// Makes the live tables take the accepted ask of a question, see `DisplacedAsk`.
+  mutating func listAsDisplaced(_ question: QuestionID) {
+    guard protocolVersion >= DisplacedAsk.protocolVersion else { return }
+    put(Row(DisplacedAsk.schema, [.bytes(question.bytes), .integer(Int64(timestamp))]))
     record(.heights, [], [summary.retention.height, height, 0])
   }
 

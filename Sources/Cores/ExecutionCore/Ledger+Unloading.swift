@@ -45,6 +45,11 @@ extension Ledger {
           try loadLookups(for: operation, read)
           continue
         }
+        if case .ask = operation, summary.retention.hasRemoved,
+          try hasRow(in: DisplacedAsk.schema, of: question)
+        {
+          expiry.displaced.insert(question)
+        }
         guard summary.questions.mayBeUnloaded(question), !absentIDs.contains(question) else {
           continue
         }

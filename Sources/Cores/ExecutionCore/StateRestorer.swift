@@ -27,7 +27,7 @@ package struct StateRestorer {
 
   private var refusedOperations: [(stamp: OperationStamp, operation: [UInt8])] = []
   private var tombstones: [Tombstone] = []
-  /// The questions whose refused asks the live tables leave out. Used only for lookup.
+  /// The questions whose accepted ask, if any, wins over all others. Used only for lookup.
   private var displacedQuestions: Set<QuestionID> = []
 
   /// Creates an empty restorer. `tree` is the row tree, if available.
@@ -155,12 +155,8 @@ package struct StateRestorer {
     into changes: inout [Row]
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
     precondition(hasLiveTables, "live tables were not requested")
-    var unapplied = refusedOperations.filter { entry in
-      guard let (action, question) = SwarmOperation.peekAction(of: entry.operation) else {
-        return true
-      }
-      return action != .ask || !displacedQuestions.contains(question)
-    }
+    var unapplied = refusedOperations
+    let displacedQuestions = displacedQuestions
     let tombstones = tombstones
     var ledger = try buildLedger()
     var tables = ledger.tables
@@ -168,6 +164,12 @@ package struct StateRestorer {
     ledger.evictAnswers()
     try tables.restore(tombstones)
     if !tombstones.isEmpty { tables.recordExpiry(before: ledger.height + 1, into: &changes) }
+    unapplied.removeAll { entry in
+      guard case (.ask, let question)? = SwarmOperation.peekAction(of: entry.operation) else {
+        return false
+      }
+      return displacedQuestions.contains(question) && tables.question(question) != nil
+    }
     // Each lane must be applied in order (I8 of the tables); the order across lanes is free.
     unapplied.sort { $0.stamp < $1.stamp }
     for entry in unapplied { tables.apply(entry.operation, at: entry.stamp, into: &changes) }

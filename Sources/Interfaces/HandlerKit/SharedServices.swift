@@ -1,6 +1,5 @@
 package import ControlCore
 package import SwarmBackend
-internal import SwarmState
 package import Records
 package import Primitives
 internal import MemoryService
@@ -24,7 +23,7 @@ package final class SharedServices {
   let totalsRefresh = SingleFlight()
   var openQuestions = OpenQuestions()
   let indexing = SingleFlight()
-  private var reinstatedAskCount = 0
+  var reinstatedAskCount = 0
   /// The awaited questions that are not final yet. The ledger rejects one without an event.
   var unconfirmedQuestions: Set<QuestionID> = []
   /// The swarm's tag in consistency tokens.
@@ -66,15 +65,6 @@ package final class SharedServices {
     refusalTotals.invalidate()
     openQuestions = OpenQuestions()
     access.clearSessionCache()
-  }
-
-  /// Drops what was derived from asks that the live tables have since replaced with the ledger's.
-  func followReinstatedAsks() {
-    let count = backend.lookUp { $0.reinstatedAskCount }
-    guard count != reinstatedAskCount else { return }
-    reinstatedAskCount = count
-    refusalTotals.invalidate()
-    openQuestions = OpenQuestions()
   }
 
   var isServing: Bool { !isSuspended && !isStopping }

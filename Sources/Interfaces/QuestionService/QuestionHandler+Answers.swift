@@ -140,13 +140,17 @@ extension QuestionHandler {
   /// rule that out: the timestamp is assigned later, and follows the fastest peer's clock.
   func lateness(of posting: AnswerPosting, at known: OperationStamp? = nil) -> APIProblem? {
     // The deadline as posted, since the ledger keeps what it accepted before an early close.
-    guard let question = questions.posted(posting.question),
+    guard let posted = questions.posted(posting.question),
       let stamp = known ?? questions.answer(by: posting.agent, to: posting.question)?.stamp,
-      stamp.time.milliseconds > question.deadlineMilliseconds
+      stamp.time.milliseconds > posted.deadlineMilliseconds
     else { return nil }
+    // The ledger's is later if it has another copy of the ask.
+    let current = questions.summary(of: posting.question) ?? posted
+    let deadline = max(posted.deadlineMilliseconds, current.deadlineMilliseconds)
+    guard stamp.time.milliseconds > deadline else { return nil }
     return APIProblem(
       .questionClosed,
-      "the deadline was \(CalendarTime.text(milliseconds: question.deadlineMilliseconds)), and the"
+      "the deadline was \(CalendarTime.text(milliseconds: deadline)), and the"
         + " answer's timestamp is \(CalendarTime.text(milliseconds: stamp.time.milliseconds))")
   }
 

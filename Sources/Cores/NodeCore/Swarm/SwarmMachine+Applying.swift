@@ -114,7 +114,8 @@ extension SwarmMachine {
   /// Whether the refused asks that a page overrides have been delivered. A repair that keeps the
   /// ledger leaves it ahead of the lanes for a while.
   package func isReady(for page: ExpiryPage) -> Bool {
-    page.asks.map(\.refusedCopy).allSatisfy { $0.number <= gossip.head(of: $0.lane)?.number ?? 0 }
+    guard !page.asks.isEmpty, let cut = finality?.executedCut else { return true }
+    return cut.entries.allSatisfy { lane, number in number <= gossip.head(of: lane)?.number ?? 0 }
   }
 
   mutating func beginExpiry(into effects: inout SwarmEffects) {

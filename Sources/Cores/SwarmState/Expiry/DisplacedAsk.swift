@@ -11,25 +11,20 @@ package struct DisplacedAsk: Sendable {
   /// The first protocol version in which the ledger lists such copies.
   package static let protocolVersion: UInt16 = 9
 
-  /// The ledger's list of the refused copies.
+  /// The ledger's list of the questions for which such a copy may win. `time` is that of the last
+  /// block that refused one, or that accepted the ask after it.
   package static let schema = TableSchema(
-    number: 159, name: "displacing_ask",
-    columns: [
-      .init("question", .bytes), .init("lane", .bytes), .init("number", .integer),
-      .init("place", .integer),
-    ], keyColumnCount: 4, residency: .diskOnly, lifetime: .question)
+    number: 159, name: "displaced_ask",
+    columns: [.init("question", .bytes), .init("time", .integer)], keyColumnCount: 1,
+    residency: .diskOnly, lifetime: .question)
 
   fileprivate let question: PreparedQuestion
   fileprivate let stamp: OperationStamp
-  /// The bundle of the refused copy. The live tables must apply it first, or it would win again.
-  package let refusedCopy: LanePosition
 
-  /// Reads the ask for a row of `schema`. `read` returns the ledger's row of a question in a table.
-  package init(_ row: Row, read: (TableSchema, QuestionID) throws -> Row?) throws {
-    let id: QuestionID = try row.identifier(0)
-    guard case .bytes(let bytes) = row[1], let lane = Digest(bytes),
-      case .integer(let number) = row[2], let postingRow = try read(QuestionRow.schema, id)
-    else { throw RestoreError(row.table, .badValue(column: 0)) }
+  /// Reads the ask of a listed question; `nil` if the ledger has accepted none. `read` returns the
+  /// ledger's row of a question in a table.
+  init?(of id: QuestionID, read: (TableSchema, QuestionID) throws -> Row?) throws {
+    guard let postingRow = try read(QuestionRow.schema, id) else { return nil }
     var accepted = try QuestionRow(postingRow)
     accepted.posting.terms = try read(LiveTables.formSchema, id).map {
       try LiveTables.terms(
@@ -37,7 +32,6 @@ package struct DisplacedAsk: Sendable {
     }
     question = PreparedQuestion(accepted.posting, at: accepted.stamp)
     stamp = accepted.stamp
-    refusedCopy = LanePosition(lane: LaneID(digest: lane), number: UInt64(bitPattern: number))
   }
 }
 

@@ -35,7 +35,8 @@ package struct ExpiryPage: Sendable {
       case Tombstone.schema.number: tombstones.append(try Tombstone(row))
       case MemoryTombstone.schema.number: subjects.memories.append(try MemoryTombstone(row))
       case Self.erasedAnswerSchema.number: subjects.erasedAnswers.append([row[0], row[1]])
-      case DisplacedAsk.schema.number: asks.append(try DisplacedAsk(row, read: read))
+      case DisplacedAsk.schema.number:
+        if let ask = try DisplacedAsk(of: row.identifier(0), read: read) { asks.append(ask) }
       // open set: numbers of tables come from storage.
       default: bases.append(try TrackBase(row))
       }

@@ -147,7 +147,7 @@ extension QuestionReader {
 
   /// Completes once the index has every question in progress.
   package func indexOpenQuestions() throws(APIProblem) -> Deferred<Void> {
-    shared.followReinstatedAsks()
+    followReinstatedAsks()
     if index.state == .complete { return .now(()) }
     return try shared.indexing.join { () throws(APIProblem) in try buildIndex() }.then {
       () throws(APIProblem) in try indexOpenQuestions()
@@ -216,7 +216,7 @@ extension QuestionReader {
     return try nextIteration.then { preload(batch, for: ()) }.then {
       () throws(APIProblem) in
       for id in batch where !isSettled(id) {
-        guard let question = posted(id) else { continue }
+        guard let question = summary(of: id) else { continue }
         index.insert(OpenQuestions.Entry(question), at: backend.wallMilliseconds)
       }
       return try addToIndex(ids.dropFirst(batch.count))

@@ -90,7 +90,7 @@ extension QuestionReader {
 
   private func observeAsk(_ id: QuestionID, _ bytes: [UInt8], at stamp: OperationStamp) {
     let entry: OpenQuestions.Entry
-    if let question = posted(id) {
+    if let question = summary(of: id) {
       entry = OpenQuestions.Entry(question)
     } else if case .ask(let posting)? = SwarmOperation.validated(bytes) {
       // The live tables postpone it until this node has seen its protocol version activated.
@@ -105,8 +105,20 @@ extension QuestionReader {
     wake(agents.isEmpty ? waitingAgents : agents)
   }
 
+  /// Drops what was derived from asks that the live tables have since replaced with the ledger's.
+  func followReinstatedAsks() {
+    let count = backend.lookUp { $0.reinstatedAskCount }
+    guard count != shared.reinstatedAskCount else { return }
+    shared.reinstatedAskCount = count
+    shared.refusalTotals.invalidate()
+    shared.openQuestions = OpenQuestions()
+    // Their requests rebuild the index, without which no ask would wake them.
+    wake(waitingAgents)
+  }
+
   /// Takes note of the events of executed blocks.
   package func observe(_ events: [FinalEvent]) {
+    followReinstatedAsks()
     for event in events {
       switch event.kind {
       case .closed(let id, _, _):

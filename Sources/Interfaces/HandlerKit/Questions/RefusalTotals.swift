@@ -51,7 +51,7 @@ extension QuestionReader {
 
   /// Completes once `shared.refusalTotals` has all refusals that the ledger has now.
   func refreshTotals() throws(APIProblem) -> Deferred<Void> {
-    shared.followReinstatedAsks()
+    followReinstatedAsks()
     return try refreshTotals(through: backend.finalSummary.refusals.position)
   }
 
