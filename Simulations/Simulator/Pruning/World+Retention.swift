@@ -31,13 +31,9 @@ extension World {
     queue.add(.tickRetention(round + 1), at: now + .milliseconds(100))
     for node in nodes where node.isAlive {
       guard let chain = node.chain, let time = time(at: node.index) else { continue }
-      if let height = expiryLag(of: node), node.withSwarm({ $0.isExpiring }) == false {
-        do {
-          let page = try chain.expiry(from: height)
-          if node.withSwarm({ $0.isReady(for: page) }) == true {
-            enqueue(.expired(page), to: node.index)
-          }
-        } catch {
+      let canApplyPage = node.withSwarm { !$0.isExpiring && $0.hasExecutedBundles } ?? false
+      if let height = expiryLag(of: node), canApplyPage {
+        do { enqueue(.expired(try chain.expiry(from: height)), to: node.index) } catch {
           report(.coreInvariants, node.index, "a tombstone is invalid: \(error)")
         }
         probes[.questionsExpired] += 1

@@ -5,7 +5,7 @@ internal import GossipCore
 internal import Operations
 internal import Primitives
 internal import Records
-package import SwarmState
+internal import SwarmState
 
 /// Applies bundles to the live tables, with a work budget per iteration, since one operation can
 /// affect every answer to a question.
@@ -111,11 +111,11 @@ extension SwarmMachine {
   /// Whether the last page of tombstones is not applied yet.
   package var isExpiring: Bool { nextExpiryPage != nil || tables.isExpiring }
 
-  /// Whether the refused asks that a page overrides have been delivered. A repair that keeps the
+  /// Whether every executed bundle has been delivered, as a page requires. A repair that keeps the
   /// ledger leaves it ahead of the lanes for a while.
-  package func isReady(for page: ExpiryPage) -> Bool {
-    guard !page.asks.isEmpty, let cut = finality?.executedCut else { return true }
-    return cut.entries.allSatisfy { lane, number in number <= gossip.head(of: lane)?.number ?? 0 }
+  package var hasExecutedBundles: Bool {
+    let cut = finality?.executedCut.entries ?? []
+    return cut.allSatisfy { lane, number in number <= gossip.head(of: lane)?.number ?? 0 }
   }
 
   mutating func beginExpiry(into effects: inout SwarmEffects) {

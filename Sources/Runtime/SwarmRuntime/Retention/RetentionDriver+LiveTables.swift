@@ -48,7 +48,7 @@ extension RetentionDriver {
   private var canApplyPage: Bool {
     guard !liveTables.isReading, !swarm.isStorageBacklogged else { return false }
     let isMachineBusy = swarm.withMachine { $0.isExpiring || $0.tables.hasDuePostponed }
-    return !isMachineBusy
+    return !isMachineBusy && swarm.withMachine(\.hasExecutedBundles)
   }
 
   /// The greatest height whose removals a snapshot in progress allows.
@@ -66,7 +66,6 @@ extension RetentionDriver {
       let driver = swarm.retention
       driver.liveTables.isReading = false
       guard case .success(let batch) = result, batch.height <= driver.heightMax else { return }
-      guard swarm.withMachine({ $0.isReady(for: batch.page) }) else { return }
       driver.liveTables.cursor = batch.next
       swarm.step(.expired(batch.page))
     }
