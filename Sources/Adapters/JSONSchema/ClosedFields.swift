@@ -2,8 +2,9 @@ internal import JSONText
 
 /// The enums and booleans of a draft, in the order in which a panel votes on them.
 ///
-/// An object in a list, or one of several calls of a tool, is one field. It is named by the values
-/// that tell it from the others, since approving A and rejecting B does not agree with the reverse.
+/// A list is one field. Before it, each of its objects is a field too, named by the values that
+/// tell it from the others, since approving A and rejecting B does not agree with the reverse. The
+/// same holds for several calls of a tool.
 struct ClosedFields {
   /// A value, and its enums and booleans in their places; `.null` if it has none.
   struct Part {
@@ -11,15 +12,34 @@ struct ClosedFields {
     let closed: JSONValue
   }
 
+  private enum Kind {
+    case value
+    /// A field that is omitted, `null` or an empty list.
+    case empty
+    /// An object in a list, or one of several calls.
+    case item
+  }
+
+  /// The number of fields that a draft's record has room for, beside its set of tools.
+  private static let votedMax = 8
   private static let nameLengthMax = 64
   private static let labelLengthMax = 200
   private static let labelValuesMax = 4
 
-  private var leaves: [String] = []
-  private var items: [String] = []
+  private var entries: [(kind: Kind, text: String)] = []
 
-  /// Items come last, so that a long list leaves room for the other fields.
-  var all: [String] { leaves + items.sorted { $0.precedesInBytes($1) } }
+  /// Empty fields and items take only the room that values leave. Empty fields are kept all or not
+  /// at all, since a draft that lacked one would seem to disagree with it.
+  var all: [String] {
+    var seen: Set<[UInt8]> = []
+    var kept = entries.filter { seen.insert(Array($0.text.utf8)).inserted }
+    if kept.count(where: { $0.kind != .item }) > Self.votedMax {
+      kept.removeAll { $0.kind == .empty }
+    }
+    let room = Self.votedMax - kept.count { $0.kind != .item }
+    let excess = Set(kept.indices.filter { kept[$0].kind == .item }.dropFirst(max(room, 0)))
+    return kept.indices.filter { !excess.contains($0) }.map { kept[$0].text }
+  }
 
   mutating func add(_ part: Part, at path: String) {
     if let members = part.closed.object {
@@ -29,50 +49,56 @@ struct ClosedFields {
         let name = String(member.key.unicodeScalars.prefix(Self.nameLengthMax))
         add(Part(data: data[member.key] ?? .null, closed: member.value), at: "\(path)/\(name)")
       }
-      return
-    }
-    let parts = zip(part.data.array ?? [], part.closed.array ?? []).map(Part.init)
-    if let labels = Self.labels(of: parts) {
-      add(items: parts, labels, at: path)
     } else if !part.closed.isNull {
-      leaves.append("\(path)=\(part.closed.normalized.compactText)")
+      add(items: zip(part.data.array ?? [], part.closed.array ?? []).map(Part.init), at: path)
+      let text = "\(path)=\(part.closed.normalized.compactText)"
+      entries.append((part.closed == [] ? .empty : .value, text))
     }
   }
 
+  /// Adds the calls of one tool, whatever their order.
   mutating func add(calls: [Part], to tool: String) {
-    guard calls.count > 1 else { return add(calls[0], at: tool) }
-    add(items: calls, Self.labels(of: calls) ?? calls.map { _ in "" }, at: tool)
+    add(items: calls, at: tool, unnamed: "")
+    let lists = calls.map { call in
+      var fields = ClosedFields()
+      fields.add(call, at: tool)
+      return (key: fields.entries.map(\.text).joined(separator: "\0"), entries: fields.entries)
+    }
+    entries += lists.sorted { $0.key.precedesInBytes($1.key) }.flatMap(\.entries)
   }
 
-  private mutating func add(items parts: [Part], _ labels: [String], at path: String) {
-    for (part, label) in zip(parts, labels) where !part.closed.isNull && part.closed != [:] {
-      items.append("\(path)\(label)=\(part.closed.normalized.compactText)")
+  /// Adds two or more items. If nothing tells them apart, they need the label `unnamed`.
+  private mutating func add(items: [Part], at path: String, unnamed: String? = nil) {
+    guard items.count > 1,
+      let labels = Self.labels(of: items) ?? unnamed.map({ label in items.map { _ in label } })
+    else { return }
+    let texts = zip(items, labels).filter { item, _ in item.closed.object?.isEmpty == false }.map {
+      "\(path)\($1)=\($0.closed.normalized.compactText)"
     }
+    entries += texts.sorted { $0.precedesInBytes($1) }.map { (.item, $0) }
   }
 
   /// Returns the fewest leading values that tell objects apart; `nil` if there are none.
   private static func labels(of parts: [Part]) -> [String]? {
     let values = parts.map(identifyingValues)
-    guard !values.isEmpty, !values.contains(where: \.isEmpty) else { return nil }
+    guard !values.contains(where: \.isEmpty) else { return nil }
     for count in 1...labelValuesMax {
       let labels = values.map {
-        let text = JSONValue.array(Array($0.prefix(count))).normalized.compactText
+        let text = JSONValue.array(Array($0.prefix(count))).compactText
         return String(text.unicodeScalars.prefix(labelLengthMax))
       }
-      if Set(labels).count == labels.count { return labels }
+      if Set(labels.map { Array($0.utf8) }).count == labels.count { return labels }
     }
     return nil
   }
 
-  /// Returns an object's values, without its enums, booleans and explanations.
+  /// Returns an object's strings and integers, without its enums and explanations.
   private static func identifyingValues(of part: Part) -> [JSONValue] {
-    let scalars = (part.closed.object ?? []).filter {
-      $0.value.object == nil && $0.value.array == nil
+    let closedNames = Set((part.closed.object ?? []).map(\.key))
+    let open = (part.data.object ?? []).filter {
+      !closedNames.contains($0.key) && !SchemaCheck.isExplanatory($0.key)
     }
-    let closedNames = Set(scalars.map(\.key))
-    return (part.data.object ?? []).filter {
-      !$0.value.isNull && !closedNames.contains($0.key) && !SchemaCheck.isExplanatory($0.key)
-    }.map(\.value)
+    return open.map(\.value.normalized).filter { $0.string != nil || $0.integer != nil }
   }
 }
 

@@ -39,22 +39,22 @@ extension SchemaCheck {
   }
 
   private func part(of data: JSONValue, at pointers: [String]) -> ClosedFields.Part {
+    var check = self
+    // With its reasons, since a branch of the schema may require them.
+    let whole = check.decision(in: data, root, omitsReasons: false)
+    func closedPart(omitsSteps: Bool) -> JSONValue {
+      var check = self
+      return check.closedPart(of: whole, root, omitsSteps: omitsSteps) ?? .null
+    }
     if !pointers.isEmpty {
-      let whole = part(of: data, omitsReasons: false)
-      let selected = Self.selected(from: whole.data, by: pointers)
-      let closed = Self.selected(from: whole.closed, by: pointers).filter { !$0.value.isNull }
+      let selected = Self.selected(from: whole, by: pointers)
+      let parts = Self.selected(from: closedPart(omitsSteps: false), by: pointers)
+      let closed = parts.filter { !$0.value.isNull }
       if !selected.isEmpty || !closed.isEmpty {
         return ClosedFields.Part(data: .object(selected), closed: .object(closed))
       }
     }
-    return part(of: data, omitsReasons: true)
-  }
-
-  private func part(of data: JSONValue, omitsReasons: Bool) -> ClosedFields.Part {
-    var first = self
-    var second = self
-    let decision = first.decision(in: data, root, omitsReasons: omitsReasons)
-    return ClosedFields.Part(data: decision, closed: second.closedPart(of: decision, root) ?? .null)
+    return ClosedFields.Part(data: whole, closed: closedPart(omitsSteps: true))
   }
 
   private static func selected(from data: JSONValue, by pointers: [String]) -> [JSONMember] {

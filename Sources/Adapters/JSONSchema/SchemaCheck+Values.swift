@@ -68,7 +68,7 @@ extension SchemaCheck {
       let (left, right) = (ranks[$0.key] ?? .max, ranks[$1.key] ?? .max)
       return left == right ? $0.key.precedesInBytes($1.key) : left < right
     }
-    let hasAnswer = fields.contains { Self.words(of: $0.key).last == "answer" }
+    let hasAnswer = Self.hasAnswer(among: fields)
     let decisions = fields.compactMap { member -> JSONMember? in
       let rule = field(member.key, of: .object(properties))
       if omitsReasons, isReason(member, rule, besideAnswer: hasAnswer) { return nil }
@@ -82,8 +82,9 @@ extension SchemaCheck {
 
   /// Returns the enums and booleans of a value in their places; `nil` if it has none. A field for
   /// them that is omitted, `null` or empty is `[]`, since that too can be the majority's choice.
-  mutating func closedPart(of value: JSONValue, _ schema: JSONValue?, depth: Int = 0) -> JSONValue?
-  {
+  mutating func closedPart(
+    of value: JSONValue, _ schema: JSONValue?, omitsSteps: Bool, depth: Int = 0
+  ) -> JSONValue? {
     let schemas = applicable(schema, to: value, depth: depth)
     switch value {
     case .bool: return value
@@ -94,7 +95,8 @@ extension SchemaCheck {
       let prefix = schemas.compactMap { ($0["prefixItems"] ?? $0["items"])?.array }.first ?? []
       let rest = schemas.compactMap { $0["items"] }.first
       let parts = items.enumerated().map { index, item in
-        closedPart(of: item, prefix.dropFirst(index).first ?? rest, depth: depth + 1)
+        closedPart(
+          of: item, prefix.dropFirst(index).first ?? rest, omitsSteps: omitsSteps, depth: depth + 1)
       }
       // The other items keep their positions, to which a pointer may refer.
       return parts.allSatisfy { $0 == nil } ? nil : .array(parts.map { $0 ?? .null })
@@ -106,13 +108,24 @@ extension SchemaCheck {
       let names = ((properties.object ?? []) + fields).map(\.key).filter {
         seen.insert($0).inserted
       }
+      let hasAnswer = Self.hasAnswer(among: fields)
       let closed = names.compactMap { name -> JSONMember? in
         let rule = field(name, of: properties) ?? rest
-        let item = values[name] ?? .null
-        if item.isNull || item == [] {
-          return isClosed(rule, depth: 0) ? JSONMember(key: name, value: []) : nil
+        // `decision` fills in no defaults within dictionaries and tuples.
+        let scalarDefault = rule?["default"].flatMap {
+          $0.object == nil && $0.array == nil ? $0 : nil
         }
-        return closedPart(of: item, rule, depth: depth + 1).map { JSONMember(key: name, value: $0) }
+        let item = values[name] ?? scalarDefault ?? .null
+        if omitsSteps, fields.count > 1, item.array != nil,
+          Self.isWorkedSteps(name, besideAnswer: hasAnswer)
+        {
+          return nil
+        }
+        if item.isNull || item == [] {
+          return hasClosedPart(rule) ? JSONMember(key: name, value: []) : nil
+        }
+        let part = closedPart(of: item, rule, omitsSteps: omitsSteps, depth: depth + 1)
+        return part.map { JSONMember(key: name, value: $0) }
       }
       return closed.isEmpty ? nil : .object(closed)
     }
@@ -124,12 +137,22 @@ extension SchemaCheck {
     return explanatoryWords.contains(words.last ?? "") || words == ["thought", "process"]
   }
 
+  private static func hasAnswer(among fields: [JSONMember]) -> Bool {
+    fields.contains { words(of: $0.key).last == "answer" }
+  }
+
+  /// Whether a list is named like the steps that lead to an answer.
+  private static func isWorkedSteps(_ name: String, besideAnswer: Bool) -> Bool {
+    let words = words(of: name)
+    return words.last == "steps" && (besideAnswer || words.first == "reasoning")
+  }
+
   private mutating func isReason(_ member: JSONMember, _ rule: JSONValue?, besideAnswer: Bool)
     -> Bool
   {
     let words = Self.words(of: member.key)
-    if words.last == "steps" {
-      return member.value.array != nil && (besideAnswer || words.first == "reasoning")
+    if Self.isWorkedSteps(member.key, besideAnswer: besideAnswer) {
+      return member.value.array != nil
     }
     guard Self.isExplanatory(member.key),
       member.value.isNull || (member.value.array ?? [member.value]).allSatisfy({ $0.string != nil })
@@ -143,12 +166,18 @@ extension SchemaCheck {
     return !isEnumerated(rule, depth: 0)
   }
 
-  /// Whether a schema allows an enum or a boolean, or a list of them.
-  private mutating func isClosed(_ schema: JSONValue?, depth: Int) -> Bool {
-    guard let schema, depth < 8 else { return false }
-    let isBoolean = (schema["type"]?.array ?? [schema["type"] ?? .null]).contains("boolean")
-    return isBoolean || schema["enum"] != nil || schema["const"] != nil
-      || (branches(of: schema) + [schema["items"]]).contains { isClosed($0, depth: depth + 1) }
+  /// Whether a schema allows an enum or a boolean anywhere.
+  private mutating func hasClosedPart(_ rule: JSONValue?) -> Bool {
+    var pending = [rule].compactMap(\.self)
+    var references: Set<String> = []
+    while budget >= 0, let schema = pending.popLast() {
+      let isBoolean = (schema["type"]?.array ?? [schema["type"] ?? .null]).contains("boolean")
+      if isBoolean || schema["enum"] != nil || schema["const"] != nil { return true }
+      if let reference = schema["$ref"]?.string, !references.insert(reference).inserted { continue }
+      let properties = (schema["properties"]?.object ?? []).map(\.value)
+      pending += branches(of: schema) + properties + [schema["items"]].compactMap(\.self)
+    }
+    return false
   }
 
   private mutating func isEnumerated(_ schema: JSONValue?, depth: Int) -> Bool {

@@ -7,6 +7,8 @@ import { byBytes, sortedJSON } from "./canonical.js";
 /** A value, and its enums and booleans in their places, or null if it has none.
  * @typedef {{data: any, closed: any}} Part */
 
+// The fields that a draft's record has room for, beside its set of tools.
+const votedMax = 8;
 const nameMax = 64;
 const labelMax = 200;
 const labelValuesMax = 4;
@@ -32,16 +34,24 @@ export function closedFields(prompt, draft) {
   } else if (prompt.response_format) {
     fields.add(partOf(draft.content, prompt.response_format.json_schema?.schema, pointers), "");
   }
-  // Items come last, so that a long list leaves room for the other fields.
-  return [...fields.leaves, ...fields.items.sort(byBytes)];
+  return fields.all();
 }
 
-/** An object in a list, or one of several calls of a tool, is one item, named by what tells it from the others. */
+/** A list is one field. Before it, each of its objects is an item, and so is each of several calls of a tool. */
 class ClosedFields {
-  /** @type {string[]} */
-  leaves = [];
-  /** @type {string[]} */
-  items = [];
+  /** @type {Map<string, "value" | "empty" | "item">} */
+  #kinds = new Map();
+
+  /** Empty fields, which are kept all or not at all, and items take only the room that values leave. */
+  all() {
+    const texts = [...this.#kinds.keys()];
+    const items = texts.filter((text) => this.#kinds.get(text) === "item");
+    const hasRoom = texts.length - items.length <= votedMax;
+    const kept = texts.filter((text) => hasRoom || this.#kinds.get(text) !== "empty");
+    const room = votedMax - (kept.length - items.length);
+    const excess = new Set(items.slice(Math.max(room, 0)));
+    return kept.filter((text) => !excess.has(text));
+  }
 
   /** @param {Part} part @param {string} path */
   add({ data, closed }, path) {
@@ -49,26 +59,32 @@ class ClosedFields {
       for (const name of Object.keys(closed)) {
         this.add({ data: member(data, name), closed: closed[name] }, `${path}/${truncated(name, nameMax)}`);
       }
-      return;
+    } else if (closed !== null) {
+      const items = Array.isArray(closed) ? closed.map((item, index) => ({ data: data[index], closed: item })) : [];
+      this.#addItems(items, labelsOf(items) ?? [], path);
+      this.#kinds.set(`${path}=${sortedJSON(closed)}`, isEmpty(closed) ? "empty" : "value");
     }
-    const parts = Array.isArray(closed) ? closed.map((item, index) => ({ data: data[index], closed: item })) : [];
-    const labels = labelsOf(parts);
-    if (labels) this.#addItems(parts, labels, path);
-    else if (closed !== null) this.leaves.push(`${path}=${sortedJSON(closed)}`);
   }
 
   /** @param {Part[]} calls @param {string} tool */
   addCalls(calls, tool) {
-    if (calls.length === 1) this.add(calls[0], tool);
-    else this.#addItems(calls, labelsOf(calls) ?? calls.map(() => ""), tool);
+    this.#addItems(calls, labelsOf(calls) ?? calls.map(() => ""), tool);
+    const lists = calls.map((call) => {
+      const fields = new ClosedFields();
+      fields.add(call, tool);
+      return { key: [...fields.#kinds.keys()].join("\0"), kinds: fields.#kinds };
+    });
+    for (const { kinds } of lists.sort((left, right) => byBytes(left.key, right.key))) {
+      for (const [text, kind] of kinds) this.#kinds.set(text, kind);
+    }
   }
 
-  /** @param {Part[]} parts @param {string[]} labels @param {string} path */
-  #addItems(parts, labels, path) {
-    for (const [index, { closed }] of parts.entries()) {
-      const text = sortedJSON(closed);
-      if (closed !== null && text !== "{}") this.items.push(`${path}${labels[index]}=${text}`);
-    }
+  /** @param {Part[]} items @param {string[]} labels @param {string} path */
+  #addItems(items, labels, path) {
+    if (labels.length < 2) return;
+    const texts = items.flatMap(({ closed }, index) =>
+      isObject(closed) && Object.keys(closed).length > 0 ? [`${path}${labels[index]}=${sortedJSON(closed)}`] : []);
+    for (const text of texts.sort(byBytes)) this.#kinds.set(text, "item");
   }
 }
 
@@ -77,12 +93,11 @@ function partOf(given, schema, pointers) {
   const root = isObject(schema) ? schema : {};
   const data = withDefaults(parsed(given), [root], root);
   const chosen = selected(data, pointers);
-  const closed = selected(closedPart(data, [root], root), pointers).filter(([, value]) => value !== null);
+  const closed = selected(closedPart(data, [root], root, false), pointers).filter(([, value]) => value !== null);
   if (chosen.length + closed.length > 0) {
     return { data: Object.fromEntries(chosen), closed: Object.fromEntries(closed) };
   }
-  const decision = withoutSteps(data);
-  return { data: decision, closed: closedPart(decision, [root], root) };
+  return { data, closed: closedPart(data, [root], root, true) };
 }
 
 /** @param {any} data @param {string[]} pointers @returns {any[][]} */
@@ -94,7 +109,7 @@ function selected(data, pointers) {
  * @param {Part[]} parts @returns {string[] | undefined} */
 function labelsOf(parts) {
   const values = parts.map(identifyingValues);
-  if (values.length === 0 || values.some((own) => own.length === 0)) return undefined;
+  if (values.some((own) => own.length === 0)) return undefined;
   for (let count = 1; count <= labelValuesMax; count += 1) {
     const labels = values.map((own) => truncated(sortedJSON(own.slice(0, count)), labelMax));
     if (new Set(labels).size === labels.length) return labels;
@@ -102,13 +117,12 @@ function labelsOf(parts) {
   return undefined;
 }
 
-/** Returns an object's values, without its enums, booleans and explanations.
+/** Returns an object's strings and integers, without its enums and explanations.
  * @param {Part} part @returns {any[]} */
 function identifyingValues({ data, closed }) {
   if (!isObject(data)) return [];
-  const isClosed = (/** @type {string} */ name) => !["undefined", "object"].includes(typeof member(closed, name));
-  const names = Object.keys(data).filter((name) => data[name] !== null && !isClosed(name) && !isExplanatory(name));
-  return names.map((name) => data[name]);
+  const names = Object.keys(data).filter((name) => member(closed, name) === undefined && !isExplanatory(name));
+  return names.map((name) => data[name]).filter((value) => typeof value === "string" || Number.isInteger(value));
 }
 
 /** @param {string} name */
@@ -130,17 +144,13 @@ function truncated(text, length) {
   return [...text].slice(0, length).join("");
 }
 
-/** Drops the lists of steps that only explain an answer.
- * @param {any} value @returns {any} */
-function withoutSteps(value) {
-  if (Array.isArray(value)) return value.map(withoutSteps);
-  if (!isObject(value)) return value;
-  const hasAnswer = Object.keys(value).some((name) => words(name).at(-1) === "answer");
-  const kept = Object.keys(value).filter((name) => {
-    const isSteps = words(name).at(-1) === "steps" && Array.isArray(value[name]);
-    return !isSteps || !(hasAnswer || words(name)[0] === "reasoning");
-  });
-  return kept.length > 0 ? Object.fromEntries(kept.map((name) => [name, withoutSteps(value[name])])) : value;
+/** Whether a field is a list of steps that only explain an answer.
+ * @param {string} name @param {Fields} fields */
+function isWorkedSteps(name, fields) {
+  if (words(name).at(-1) !== "steps" || !Array.isArray(member(fields, name))) return false;
+  const names = Object.keys(fields);
+  const hasAnswer = names.some((other) => words(other).at(-1) === "answer");
+  return names.length > 1 && (hasAnswer || words(name)[0] === "reasoning");
 }
 
 /** @param {string} name @returns {string[]} */
@@ -167,18 +177,23 @@ function withDefaults(value, given, root, depth = 0) {
   return Object.fromEntries(members);
 }
 
-/** Returns the enums and booleans of a value in their places, or null if it has none.
- * @param {any} value @param {any[]} given @param {Fields} root @returns {any} */
-function closedPart(value, given, root) {
+/** Returns the enums and booleans of a value in their places, or null if it has none. A field for them that is
+ * omitted, null or empty is `[]`, since that too can be the majority's choice.
+ * @param {any} value @param {any[]} given @param {Fields} root @param {boolean} omitsSteps @returns {any} */
+function closedPart(value, given, root, omitsSteps) {
   const schemas = applicable(given, value, root);
   if (Array.isArray(value)) {
     // The other items keep their positions, to which a pointer may refer.
-    const items = value.map((item, index) => closedPart(item, itemSchemas(schemas, index), root));
+    const items = value.map((item, index) => closedPart(item, itemSchemas(schemas, index), root, omitsSteps));
     return items.some((item) => item !== null) ? items : null;
   }
   if (isObject(value)) {
     const names = [...new Set([...declaredNames(schemas), ...Object.keys(value)])];
-    const parts = names.map((name) => [name, closedField(member(value, name), fieldSchemas(schemas, name), root)]);
+    const parts = names.filter((name) => !(omitsSteps && isWorkedSteps(name, value))).map((name) => {
+      const rules = fieldSchemas(schemas, name);
+      if (isEmpty(member(value, name))) return [name, hasClosedPart(rules, root) ? [] : null];
+      return [name, closedPart(value[name], rules, root, omitsSteps)];
+    });
     const closed = parts.filter(([, part]) => part !== null);
     return closed.length > 0 ? Object.fromEntries(closed) : null;
   }
@@ -186,17 +201,21 @@ function closedPart(value, given, root) {
   return isClosed ? (value ?? null) : null;
 }
 
-/** A field for enums or booleans that is omitted, null or empty is `[]`, which can be the majority's choice.
- * @param {any} value @param {any[]} given @param {Fields} root @returns {any} */
-function closedField(value, given, root) {
-  const isEmpty = value === undefined || value === null || (Array.isArray(value) && value.length === 0);
-  if (!isEmpty) return closedPart(value, given, root);
-  const found = new Set(given.filter(isObject));
+/** Whether the schemas allow an enum or a boolean anywhere.
+ * @param {any[]} schemas @param {Fields} root */
+function hasClosedPart(schemas, root) {
+  const found = new Set(schemas.filter(isObject));
   for (const schema of found) {
-    if ("enum" in schema || "const" in schema || [schema.type].flat().includes("boolean")) return [];
-    for (const branch of [...branchesOf(schema, root), schema.items].filter(isObject)) found.add(branch);
+    if ("enum" in schema || "const" in schema || [schema.type].flat().includes("boolean")) return true;
+    const inner = [...branchesOf(schema, root), ...Object.values(schema.properties ?? {}), schema.items];
+    for (const branch of inner.filter(isObject)) found.add(branch);
   }
-  return null;
+  return false;
+}
+
+/** @param {any} value */
+function isEmpty(value) {
+  return value === undefined || value === null || (Array.isArray(value) && value.length === 0);
 }
 
 /** @param {Fields[]} schemas */

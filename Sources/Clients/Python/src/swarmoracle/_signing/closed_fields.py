@@ -4,12 +4,15 @@ from __future__ import annotations
 
 import json
 import re
+from enum import Enum, auto
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
 from .canonical import sorted_json
 from .wire import Fields
 
+# The fields that a draft's record has room for, beside its set of tools.
+VOTED_MAX = 8
 NAME_MAX = 64
 LABEL_MAX = 200
 LABEL_VALUES_MAX = 4
@@ -36,8 +39,7 @@ def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
     elif prompt.get("response_format"):
         schema = (prompt["response_format"].get("json_schema") or {}).get("schema")
         fields.add(_part(draft["content"], schema, pointers), "")
-    # Items come last, so that a long list leaves room for the other fields.
-    return fields.leaves + sorted(fields.items)
+    return fields.all()
 
 
 class _Part(NamedTuple):
@@ -47,34 +49,52 @@ class _Part(NamedTuple):
     closed: Any
 
 
+class _Kind(Enum):
+    VALUE = auto()
+    EMPTY = auto()
+    ITEM = auto()
+
+
 class _ClosedFields:
-    """An object in a list, or one of several calls of a tool, is one item, named by what tells it from the others."""
+    """A list is one field. Before it, each of its objects is an item, and so is each of several calls of a tool."""
 
     def __init__(self) -> None:
-        self.leaves: list[str] = []
-        self.items: list[str] = []
+        self.kinds: dict[str, _Kind] = {}
+
+    def all(self) -> list[str]:
+        """Empty fields, which are kept all or not at all, and items take only the room that values leave."""
+        items = [text for text, kind in self.kinds.items() if kind is _Kind.ITEM]
+        has_room = len(self.kinds) - len(items) <= VOTED_MAX
+        kept = [text for text, kind in self.kinds.items() if has_room or kind is not _Kind.EMPTY]
+        room = VOTED_MAX - (len(kept) - len(items))
+        excess = set(items[max(room, 0) :])
+        return [text for text in kept if text not in excess]
 
     def add(self, part: _Part, path: str) -> None:
         if isinstance(part.closed, dict):
             for name, closed in part.closed.items():
                 self.add(_Part(part.data.get(name), closed), f"{path}/{name[:NAME_MAX]}")
-            return
-        parts = [*map(_Part, part.data or [], part.closed)] if isinstance(part.closed, list) else []
-        if labels := _labels(parts):
-            self._add_items(parts, labels, path)
         elif part.closed is not None:
-            self.leaves.append(f"{path}={sorted_json(part.closed)}")
+            items = [*map(_Part, part.data or [], part.closed)] if isinstance(part.closed, list) else []
+            self._add_items(items, _labels(items), path)
+            self.kinds[f"{path}={sorted_json(part.closed)}"] = _Kind.EMPTY if part.closed == [] else _Kind.VALUE
 
     def add_calls(self, calls: list[_Part], tool: str) -> None:
-        if len(calls) == 1:
-            self.add(calls[0], tool)
-        else:
-            self._add_items(calls, _labels(calls) or [""] * len(calls), tool)
+        self._add_items(calls, _labels(calls) or [""] * len(calls), tool)
+        lists = []
+        for call in calls:
+            fields = _ClosedFields()
+            fields.add(call, tool)
+            lists.append(fields.kinds)
+        for kinds in sorted(lists, key=list):
+            self.kinds |= kinds
 
-    def _add_items(self, parts: list[_Part], labels: list[str], path: str) -> None:
-        for index, part in enumerate(parts):
-            if part.closed not in (None, {}):
-                self.items.append(f"{path}{labels[index]}={sorted_json(part.closed)}")
+    def _add_items(self, items: list[_Part], labels: list[str], path: str) -> None:
+        if len(labels) < 2:
+            return
+        closed = [(labels[index], item.closed) for index, item in enumerate(items) if item.closed]
+        texts = sorted(f"{path}{label}={sorted_json(part)}" for label, part in closed if isinstance(part, dict))
+        self.kinds |= dict.fromkeys(texts, _Kind.ITEM)
 
 
 def _part(data: Any, schema: Any, pointers: list[str]) -> _Part:
@@ -85,12 +105,11 @@ def _part(data: Any, schema: Any, pointers: list[str]) -> _Part:
     root = schema if isinstance(schema, dict) else {}
     data = _with_defaults(data, [root], root)
     selected = _selected(data, pointers)
-    parts = _selected(_closed_part(data, [root], root), pointers)
+    parts = _selected(_closed_part(data, [root], root, omits_steps=False), pointers)
     closed = {name: part for name, part in parts.items() if part is not None}
     if selected or closed:
         return _Part(selected, closed)
-    data = _without_steps(data)
-    return _Part(data, _closed_part(data, [root], root))
+    return _Part(data, _closed_part(data, [root], root, omits_steps=True))
 
 
 def _selected(data: Any, pointers: list[str]) -> Fields:
@@ -109,12 +128,12 @@ def _labels(parts: list[_Part]) -> list[str]:
 
 
 def _identifying_values(part: _Part) -> list[Any]:
-    """Returns an object's values, without its enums, booleans and explanations."""
+    """Returns an object's strings and integers, without its enums and explanations."""
     if not isinstance(part.data, dict):
         return []
-    closed = {name for name, value in (part.closed or {}).items() if not isinstance(value, (dict, list))}
-    names = [name for name in part.data if name not in closed and not _is_explanatory(name)]
-    return [part.data[name] for name in names if part.data[name] is not None]
+    closed = part.closed or {}
+    values = [value for name, value in part.data.items() if name not in closed and not _is_explanatory(name)]
+    return [value for value in values if type(value) in (str, int) or (type(value) is float and value.is_integer())]
 
 
 def _is_explanatory(name: str) -> bool:
@@ -122,19 +141,12 @@ def _is_explanatory(name: str) -> bool:
     return bool(words) and (words[-1] in EXPLANATORY_WORDS or words == ["thought", "process"])
 
 
-def _without_steps(value: Any) -> Any:
-    """Drops the lists of steps that only explain an answer."""
-    if isinstance(value, list):
-        return [*map(_without_steps, value)]
-    if not isinstance(value, dict):
-        return value
-    has_answer = any(_words(name)[-1:] == ["answer"] for name in value)
-
-    def explains(name: str) -> bool:
-        words = _words(name)
-        return words[-1:] == ["steps"] and isinstance(value[name], list) and (has_answer or words[0] == "reasoning")
-
-    return {name: _without_steps(item) for name, item in value.items() if not explains(name)} or value
+def _is_worked_steps(name: str, fields: Fields) -> bool:
+    """Whether a field is a list of steps that only explain an answer."""
+    words = _words(name)
+    if words[-1:] != ["steps"] or len(fields) < 2 or not isinstance(fields.get(name), list):
+        return False
+    return words[0] == "reasoning" or any(_words(other)[-1:] == ["answer"] for other in fields)
 
 
 def _words(name: str) -> list[str]:
@@ -163,35 +175,46 @@ def _with_defaults(value: Any, schemas: list[Any], root: Fields, depth: int = 0)
     }
 
 
-def _closed_part(value: Any, schemas: list[Any], root: Fields) -> Any:
-    """Returns the enums and booleans of a value in their places, or None if it has none."""
+def _closed_part(value: Any, schemas: list[Any], root: Fields, *, omits_steps: bool) -> Any:
+    """Returns the enums and booleans of a value in their places, or None if it has none.
+
+    A field for them that is omitted, null or empty is `[]`, since that too can be the majority's choice.
+    """
     schemas = _applicable(schemas, value, root)
+
+    def field(name: str) -> Any:
+        rules = _field_schemas(schemas, name)
+        if value.get(name) in (None, []):
+            return [] if _has_closed_part(rules, root) else None
+        return _closed_part(value[name], rules, root, omits_steps=omits_steps)
+
     if isinstance(value, list):
         # The other items keep their positions, to which a pointer may refer.
-        items = [_closed_part(item, _item_schemas(schemas, index), root) for index, item in enumerate(value)]
+        items = [
+            _closed_part(item, _item_schemas(schemas, index), root, omits_steps=omits_steps)
+            for index, item in enumerate(value)
+        ]
         return items if any(item is not None for item in items) else None
     if isinstance(value, dict):
         names = dict.fromkeys([*(name for schema in schemas for name in _properties(schema)), *value])
-        parts = {name: _closed_field(value.get(name), _field_schemas(schemas, name), root) for name in names}
+        parts = {name: field(name) for name in names if not (omits_steps and _is_worked_steps(name, value))}
         return {name: part for name, part in parts.items() if part is not None} or None
     is_closed = isinstance(value, bool) or any("enum" in schema or "const" in schema for schema in schemas)
     return value if is_closed else None
 
 
-def _closed_field(value: Any, schemas: list[Any], root: Fields) -> Any:
-    """A field for enums or booleans that is omitted, null or empty is `[]`, which can be the majority's choice."""
-    if value not in (None, []):
-        return _closed_part(value, schemas, root)
+def _has_closed_part(schemas: list[Any], root: Fields) -> bool:
+    """Whether the schemas allow an enum or a boolean anywhere."""
     pending = [schema for schema in schemas if isinstance(schema, dict)]
     seen = {*map(id, pending)}
     for schema in pending:
         if "enum" in schema or "const" in schema or "boolean" in (_list(schema, "type") or [schema.get("type")]):
-            return []
-        for branch in [*_branches(schema, root), schema.get("items")]:
+            return True
+        for branch in [*_branches(schema, root), *_properties(schema).values(), schema.get("items")]:
             if isinstance(branch, dict) and id(branch) not in seen:
                 seen.add(id(branch))
                 pending.append(branch)
-    return None
+    return False
 
 
 def _branches(schema: Fields, root: Fields) -> list[Any]:
