@@ -53,6 +53,18 @@ struct WithheldTests {
     #expect(try Verification.run(directory: directory.path, tables: TestTables.all).isIntact)
   }
 
+  @Test func `a repair keeps the operations that are intact`() throws {
+    let directory = try closedDirectory()
+    try RawDatabase.execute(
+      "UPDATE withheld SET operation = x'0102' WHERE id = 1", on: "\(directory.path)/log.db")
+    try RepairLog(directory: directory.path).record(
+      StorageCorruption(.log, ["a withheld operation differs"]), atMilliseconds: 1_000)
+    _ = try DirectoryRepair(directory: directory.path, droppedMeta: [], didReach: { _ in }).run()
+    let (storage, recovery) = try StorageObserver().open(directory.path)
+    #expect(recovery.content.withheld == [WithheldTests.operations[1]])
+    try storage.close()
+  }
+
   @Test func `a modified operation is reported as corruption`() throws {
     let directory = try closedDirectory()
     try RawDatabase.execute(

@@ -1,5 +1,6 @@
 internal import AnswerCore
 internal import CoreKit
+internal import Crypto
 internal import GossipCore
 internal import Operations
 internal import Primitives
@@ -57,7 +58,7 @@ extension SwarmMachine {
   }
 
   /// Restores the operations withheld before a restart, once the tables have caught up with the
-  /// lanes: startup applies operations of later protocol versions last. Those whose question is
+  /// lanes: startup applies operations of later protocol versions last. Those whose commitment is
   /// still unknown are released.
   mutating func restoreWithheld() {
     guard !withheld.isEmpty, !tables.hasDuePostponed else { return }
@@ -65,17 +66,51 @@ extension SwarmMachine {
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
       guard let answer = SwarmOperation.anyReveal(in: operation.bytes),
-        let question = tables.question(answer.posting.question)
+        let question = tables.question(answer.posting.question), mayHaveCommitment(to: answer)
       else {
         batch.released.append(operation.digest)
         continue
       }
+      // A question without a policy may predate the operation that names a commitment.
+      let mayName = question.terms?.policy != nil && answer.commitStamp == nil
+      let stamp = mayName ? stampInFormerLane(of: answer) : nil
       let reveal = PendingReveal(
-        answer, operation, deadline: question.deadlineMilliseconds, usesClock: finality == nil)
+        answer, stamp.map { replace(operation, answer, naming: $0) } ?? operation,
+        deadline: question.deadlineMilliseconds, usesClock: finality == nil)
       reveals.reserve([reveal])
       reveals.add(reveal)
       if question.resolution != nil { reveals.revealNow(question.question) }
     }
+  }
+
+  /// False if a repair has salvaged an answer without its commitment. Its escrow must reveal it.
+  private func mayHaveCommitment(to answer: AnswerReveal) -> Bool {
+    let posting = answer.posting
+    guard tables.isResident(posting.question) else { return true }
+    return tables.answerKey(posting.question, posting.agent) != nil
+  }
+
+  /// Returns the stamp of a commitment that this node wrote before it began a new lane, as it must
+  /// after some power failures.
+  private func stampInFormerLane(of answer: AnswerReveal) -> OperationStamp? {
+    guard let stamp = tables.answer(answer.posting.question, answer.posting.agent)?.stamp,
+      stamp.lane != gossip.ownLane
+    else { return nil }
+    let isOwn = gossip.head(of: stamp.lane)?.node == NodeID(key: configuration.key.publicKey)
+    return isOwn ? stamp : nil
+  }
+
+  /// Replaces a withheld reveal with one that names its commitment, which any lane may write.
+  private mutating func replace(
+    _ operation: WithheldOperation, _ answer: AnswerReveal, naming stamp: OperationStamp
+  ) -> WithheldOperation {
+    var answer = answer
+    answer.commitStamp = stamp
+    let replacement = WithheldOperation(
+      Envelope.encode(.reveal(answer), signedLike: operation.bytes))
+    batch.released.append(operation.digest)
+    batch.withheld.append(replacement)
+    return replacement
   }
 
   /// Schedules reveals for the questions that accept no more answers in the final state.
