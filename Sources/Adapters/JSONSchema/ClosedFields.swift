@@ -72,8 +72,10 @@ struct ClosedFields {
     guard items.count > 1,
       let labels = Self.labels(of: items) ?? unnamed.map({ label in items.map { _ in label } })
     else { return }
-    let texts = zip(items, labels).filter { item, _ in item.closed.object?.isEmpty == false }.map {
-      "\(path)\($1)=\($0.closed.normalized.compactText)"
+    var texts: [String] = []
+    for (item, label) in zip(items, labels) {
+      guard let members = item.closed.object, !members.isEmpty else { continue }
+      texts.append("\(path)\(label)=\(item.closed.normalized.compactText)")
     }
     entries += texts.sorted { $0.precedesInBytes($1) }.map { (.item, $0) }
   }
