@@ -58,6 +58,15 @@ import Testing
     return nil
   }
 
+  /// Returns the reveal that names an operation of a batch as its commitment.
+  private static func namedAnswer(_ number: UInt64, in batch: StorageBatch, at index: Int = 0)
+    throws -> [UInt8]
+  {
+    guard case .reveal(var reveal) = answer(number) else { return [] }
+    reveal.commitStamp = try #require(batch.bundles.first).stamp(ofOperation: index)
+    return SwarmOperation.reveal(reveal).encoded
+  }
+
   private static func operations(_ batch: StorageBatch?) -> [[UInt8]] {
     batch?.bundles.flatMap(\.operations) ?? []
   }
@@ -67,7 +76,8 @@ import Testing
     let reveal = Self.answer(1).encoded
     guard case .reveal(let answer) = Self.answer(1) else { return }
     #expect(Self.operations(written) == [SwarmOperation.commit(answer.commitment).encoded])
-    #expect(written.withheld.map(\.bytes) == [reveal] && written.released.isEmpty)
+    #expect(try written.withheld.map(\.bytes) == [Self.namedAnswer(1, in: written)])
+    #expect(written.released.isEmpty)
     #expect(swarm.machine.answersPendingReveal == 1)
     swarm.handle(.deadline, at: Self.revealTime - 1)
     let early = swarm.endTurn(at: Self.revealTime - 1)
@@ -136,6 +146,33 @@ import Testing
     #expect(
       restarted.machine.answersLate == (isInTime ? 0 : 1)
         && restarted.machine.answersPendingReveal == 0)
+  }
+
+  @Test func `a new lane names the commitments, although another node has an earlier one`() throws {
+    let (swarm, written) = try Self.answered(2)
+    var tables = swarm.machine.tables
+    guard case .reveal(let answer) = Self.answer(2) else { return }
+    let rival = OperationStamp(
+      time: HybridTime(milliseconds: SingleNodeSwarm.time(2), counter: 0),
+      lane: LaneID(digest: Digest(words: 7, 7, 7, 7)), number: 1, index: 0)
+    var rows: [Row] = []
+    tables.apply(SwarmOperation.commit(answer.commitment).encoded, at: rival, into: &rows)
+    #expect(tables.answer(Self.question, answer.posting.agent)?.stamp == rival)
+
+    var restarted = try SingleNodeSwarm(tables, withheld: written.withheld, epoch: 2)
+    let batch = restarted.endTurn(at: 1_600)
+    let expected = try [Self.namedAnswer(1, in: written), Self.namedAnswer(2, in: written, at: 1)]
+    #expect(Self.operations(batch) == expected)
+    #expect(batch?.released == written.withheld.map(\.digest))
+  }
+
+  @Test func `an answer that an earlier release has withheld is revealed`() throws {
+    let (swarm, _) = try Self.answered()
+    let withheld = WithheldOperation(Self.answer(1).encoded)
+    var restarted = try SingleNodeSwarm(swarm.machine.tables, withheld: [withheld])
+    let batch = restarted.endTurn(at: 1_600)
+    #expect(Self.operations(batch) == [withheld.bytes])
+    #expect(batch?.released == [withheld.digest])
   }
 
   @Test func `a thousand answers are revealed in one bundle`() throws {

@@ -19,11 +19,11 @@ struct SingleNodeSwarm {
 
   init(
     _ tables: LiveTables = LiveTables(), withheld: [WithheldOperation] = [],
-    pendingRevealsMax: Int = 65_536
+    pendingRevealsMax: Int = 65_536, epoch: UInt64 = 1
   ) throws {
     let cluster = ClusterID(digest: .zero)
     var configuration = SwarmConfiguration(
-      key: SigningKey(seed: Digest(words: 1, 1, 1, 1)), epoch: Identifier(high: 1, low: 1),
+      key: SigningKey(seed: Digest(words: 1, 1, 1, 1)), epoch: Identifier(high: 1, low: epoch),
       cluster: cluster, swarm: SwarmID(named: "tests", in: cluster), seed: 1)
     configuration.evictionDelayMilliseconds = 1_000
     configuration.pendingRevealsMax = pendingRevealsMax

@@ -71,8 +71,7 @@ package struct AnswerReveal: OperationBody {
   package var posting: AnswerPosting
   /// The salt hashed with the answer, which prevents a brute-force search.
   package var salt: AnswerSalt
-  /// The commitment's stamp, if a node other than the home node recovered the answer from its
-  /// escrow.
+  /// The commitment's stamp, if another lane reveals the answer, as after its recovery from escrow.
   package var commitStamp: OperationStamp?
 
   package init(_ posting: AnswerPosting, salt: AnswerSalt, commitStamp: OperationStamp? = nil) {

@@ -247,12 +247,11 @@ struct HeldEscrows: Sendable {
     // Try once: retrying cannot decrypt a Byzantine node's invalid escrow.
     defer { entry.pads = [] }
     guard let bytes = entry.escrow.open(with: entry.pads),
-      var answer = SwarmOperation.anyReveal(in: bytes),
+      let answer = SwarmOperation.anyReveal(in: bytes),
       answer.commitment.commitmentHash == entry.commitment.commitmentHash
     else { return nil }
-    // An answer that was escrowed again after a restore names its original commitment.
-    answer.commitStamp = answer.commitStamp ?? entry.stamp
     recoveredCount += 1
-    return Envelope.encode(.reveal(answer), signedLike: bytes)
+    // An answer that was escrowed again after a restore names its original commitment.
+    return answer.encoded(naming: answer.commitStamp ?? entry.stamp, signedLike: bytes)
   }
 }

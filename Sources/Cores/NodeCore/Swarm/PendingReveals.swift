@@ -9,7 +9,11 @@ struct PendingReveal: Sendable {
   /// The public commitment.
   let commitment: AnswerCommitment
   /// The operation that reveals it.
-  let operation: WithheldOperation
+  let operation: [UInt8]
+  /// The position of the commitment in its write.
+  var index = 0
+  /// The key under which it is withheld on disk; `nil` if it is not.
+  var storageDigest: Digest?
   /// The reveal time in Unix milliseconds, unless the question closes earlier.
   let revealAt: UInt64
 
@@ -24,7 +28,7 @@ struct PendingReveal: Sendable {
   /// Only the final state determines when blocks stop accepting answers; an agent that saw the
   /// answers earlier could still copy them. A swarm without finality uses the clock.
   init(
-    _ answer: AnswerReveal, _ operation: WithheldOperation, deadline milliseconds: UInt64,
+    _ answer: AnswerReveal, _ operation: [UInt8], deadline milliseconds: UInt64,
     usesClock: Bool
   ) {
     commitment = answer.commitment
@@ -39,10 +43,21 @@ struct PendingReveal: Sendable {
   /// Wraps an operation about an answer that another node committed.
   init(_ operation: [UInt8], about commitment: AnswerCommitment) {
     self.commitment = commitment
-    self.operation = WithheldOperation(operation)
+    self.operation = operation
     revealAt = 0
     deadline = 0
     isOwn = false
+  }
+
+  /// Returns the operation to store. It names the commitment, because the node may have begun a new
+  /// lane by the time that it reads the operation back.
+  mutating func withhold(committedAt stamp: OperationStamp) -> WithheldOperation {
+    guard let answer = SwarmOperation.anyReveal(in: operation) else {
+      preconditionFailure("a committed answer cannot be decoded")
+    }
+    let stored = WithheldOperation(answer.encoded(naming: stamp, signedLike: operation))
+    storageDigest = stored.digest
+    return stored
   }
 }
 
@@ -134,7 +149,7 @@ struct PendingReveals: Sendable {
   mutating func reserve(_ answers: [PendingReveal]) {
     count += answers.count
     for answer in answers {
-      byteCount += answer.operation.bytes.count
+      byteCount += answer.operation.count
       counts[answer.commitment.agent, default: 0] += 1
     }
   }
@@ -143,7 +158,7 @@ struct PendingReveals: Sendable {
   mutating func release(_ answers: [PendingReveal]) {
     count -= answers.count
     for answer in answers {
-      byteCount -= answer.operation.bytes.count
+      byteCount -= answer.operation.count
       let left = counts[answer.commitment.agent, default: 0] - 1
       counts[answer.commitment.agent] = left > 0 ? left : nil
     }
@@ -204,7 +219,7 @@ struct PendingReveals: Sendable {
   /// Queues a popped answer for writing.
   mutating func enqueueReveal(_ answer: PendingReveal) {
     due.append(answer)
-    dueByteCount += answer.operation.bytes.count
+    dueByteCount += answer.operation.count
   }
 
   /// Drops popped answers that missed their reveal window.
@@ -218,7 +233,7 @@ struct PendingReveals: Sendable {
     let answers = Array(due.prefix(count))
     due.removeFirst(count)
     release(answers)
-    for answer in answers { dueByteCount -= answer.operation.bytes.count }
+    for answer in answers { dueByteCount -= answer.operation.count }
     revealedCount += UInt64(answers.count(where: \.isOwn))
     return answers
   }

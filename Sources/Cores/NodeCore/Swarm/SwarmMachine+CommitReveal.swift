@@ -1,6 +1,5 @@
 internal import AnswerCore
 internal import CoreKit
-internal import Crypto
 internal import GossipCore
 internal import Operations
 internal import Primitives
@@ -46,9 +45,9 @@ extension SwarmMachine {
         continue
       }
       guard let question = tables.question(answer.posting.question) else { return nil }
-      let reveal = PendingReveal(
-        answer, WithheldOperation(bytes), deadline: question.deadlineMilliseconds,
-        usesClock: finality == nil)
+      var reveal = PendingReveal(
+        answer, bytes, deadline: question.deadlineMilliseconds, usesClock: finality == nil)
+      reveal.index = index
       var commitment = reveal.commitment
       if question.terms?.policy != nil { commitment.escrow = escrow(of: bytes) }
       operations[index] = Envelope.encode(.commit(commitment), signedLike: bytes)
@@ -58,7 +57,7 @@ extension SwarmMachine {
   }
 
   /// Restores the operations withheld before a restart, once the tables have caught up with the
-  /// lanes: startup applies operations of later protocol versions last. Those whose commitment is
+  /// lanes: startup applies operations of later protocol versions last. Those whose question is
   /// still unknown are released.
   mutating func restoreWithheld() {
     guard !withheld.isEmpty, !tables.hasDuePostponed else { return }
@@ -66,51 +65,28 @@ extension SwarmMachine {
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
       guard let answer = SwarmOperation.anyReveal(in: operation.bytes),
-        let question = tables.question(answer.posting.question), mayHaveCommitment(to: answer)
+        let question = tables.question(answer.posting.question)
       else {
         batch.released.append(operation.digest)
         continue
       }
-      // A question without a policy may predate the operation that names a commitment.
-      let mayName = question.terms?.policy != nil && answer.commitStamp == nil
-      let stamp = mayName ? stampInFormerLane(of: answer) : nil
-      let reveal = PendingReveal(
-        answer, stamp.map { replace(operation, answer, naming: $0) } ?? operation,
+      // Only the committing lane may reveal without naming the commitment.
+      let stamp = answer.commitStamp ?? ownCommitStamp(of: answer)
+      let namedStamp = stamp?.lane == gossip.ownLane ? nil : stamp
+      var reveal = PendingReveal(
+        answer, answer.encoded(naming: namedStamp, signedLike: operation.bytes),
         deadline: question.deadlineMilliseconds, usesClock: finality == nil)
+      reveal.storageDigest = operation.digest
       reveals.reserve([reveal])
       reveals.add(reveal)
       if question.resolution != nil { reveals.revealNow(question.question) }
     }
   }
 
-  /// False if a repair has salvaged an answer without its commitment. Its escrow must reveal it.
-  private func mayHaveCommitment(to answer: AnswerReveal) -> Bool {
-    let posting = answer.posting
-    guard tables.isResident(posting.question) else { return true }
-    return tables.answerKey(posting.question, posting.agent) != nil
-  }
-
-  /// Returns the stamp of a commitment that this node wrote before it began a new lane, as it must
-  /// after some power failures.
-  private func stampInFormerLane(of answer: AnswerReveal) -> OperationStamp? {
-    guard let stamp = tables.answer(answer.posting.question, answer.posting.agent)?.stamp,
-      stamp.lane != gossip.ownLane
-    else { return nil }
-    let isOwn = gossip.head(of: stamp.lane)?.node == NodeID(key: configuration.key.publicKey)
-    return isOwn ? stamp : nil
-  }
-
-  /// Replaces a withheld reveal with one that names its commitment, which any lane may write.
-  private mutating func replace(
-    _ operation: WithheldOperation, _ answer: AnswerReveal, naming stamp: OperationStamp
-  ) -> WithheldOperation {
-    var answer = answer
-    answer.commitStamp = stamp
-    let replacement = WithheldOperation(
-      Envelope.encode(.reveal(answer), signedLike: operation.bytes))
-    batch.released.append(operation.digest)
-    batch.withheld.append(replacement)
-    return replacement
+  /// Returns the stamp of this node's commitment, which releases before 0.10 did not store.
+  private func ownCommitStamp(of answer: AnswerReveal) -> OperationStamp? {
+    let stamp = tables.answer(answer.posting.question, answer.posting.agent)?.stamp
+    return stamp.flatMap { gossip.head(of: $0.lane)?.node == node ? $0 : nil }
   }
 
   /// Schedules reveals for the questions that accept no more answers in the final state.
@@ -125,7 +101,7 @@ extension SwarmMachine {
     }
     let lateAnswers = reveals.popEnded(phases)
     reveals.drop(lateAnswers)
-    batch.released += lateAnswers.map(\.operation.digest)
+    batch.released += lateAnswers.compactMap(\.storageDigest)
   }
 
   /// Schedules the pending answers to questions whose ground truth the batch declares.
@@ -146,7 +122,7 @@ extension SwarmMachine {
       // Once ground truth is known, a node could reveal selectively, so a reveal proves nothing.
       if isLate || tables.question(question)?.resolution != nil {
         reveals.drop(answers)
-        batch.released += answers.map(\.operation.digest)
+        batch.released += answers.compactMap(\.storageDigest)
         continue
       }
       // Even for agents that also answered through another node: only the final state determines

@@ -2,7 +2,7 @@ internal import BFTCore
 internal import CoreKit
 internal import Crypto
 package import Operations
-package import Records
+internal import Records
 internal import SwarmState
 
 /// Escrows: threshold-encrypted copies that let a committed answer survive the loss of its home
@@ -21,15 +21,15 @@ extension SwarmMachine {
   }
 
   /// The hidden answers that a restore has given this node. Their escrows are for lost node keys.
-  package var recoveredAnswers: [WithheldOperation] {
+  package var recoveredAnswers: [[UInt8]] {
     reveals.scheduled.map(\.operation).filter {
-      SwarmOperation.escrowOperation(Envelope.payload(of: $0.bytes)) != nil
+      SwarmOperation.escrowOperation(Envelope.payload(of: $0)) != nil
     }
   }
 
   /// Returns operations that escrow recovered answers with the current validators; none if those
   /// are too few. Each repeats a commitment, so the ledger refuses it and only holders act on it.
-  package func escrows(of answers: some Sequence<WithheldOperation>) -> [SwarmOperation] {
+  package func escrows(of answers: some Sequence<[UInt8]>) -> [SwarmOperation] {
     guard let validators = finality?.engine.validators else { return [] }
     let key = configuration.key
     let holders = validators.members.filter { $0 != node }.compactMap {
@@ -38,10 +38,9 @@ extension SwarmMachine {
     let threshold = AnswerEscrow.threshold(among: validators)
     guard holders.count >= threshold else { return [] }
     return answers.compactMap { operation in
-      guard let answer = SwarmOperation.anyReveal(in: operation.bytes) else { return nil }
+      guard let answer = SwarmOperation.anyReveal(in: operation) else { return nil }
       var commitment = answer.commitment
-      commitment.escrow = AnswerEscrow(
-        operation.bytes, by: key, holders: holders, threshold: threshold)
+      commitment.escrow = AnswerEscrow(operation, by: key, holders: holders, threshold: threshold)
       return .commit(commitment)
     }
   }
@@ -93,5 +92,13 @@ extension SwarmOperation {
   static func anyReveal(in bytes: [UInt8]) -> AnswerReveal? {
     let operation = escrowOperation(Envelope.payload(of: bytes), includingReveals: true)
     return if case .reveal(let answer)? = operation { answer } else { nil }
+  }
+}
+
+extension AnswerReveal {
+  /// Encodes the reveal with a commitment's stamp, or without one, in the envelope of `original`.
+  func encoded(naming stamp: OperationStamp?, signedLike original: [UInt8]) -> [UInt8] {
+    Envelope.encode(
+      .reveal(AnswerReveal(posting, salt: salt, commitStamp: stamp)), signedLike: original)
   }
 }

@@ -149,7 +149,7 @@ extension SwarmMachine {
     var byteCount = 0
     let answers =
       reveals.due.prefix(BundleLimits.operationsMax).firstIndex { answer in
-        byteCount += SignedBundle.bodyByteCount(of: [answer.operation.bytes])
+        byteCount += SignedBundle.bodyByteCount(of: [answer.operation])
         return byteCount > BundleLimits.bodyBytesMax
       } ?? min(reveals.due.count, BundleLimits.operationsMax)
     var (operations, load) = (answers, 0)
@@ -177,16 +177,19 @@ extension SwarmMachine {
     queue.removeFirst(writeCount)
     let operations = writes.flatMap(\.operations)
     for write in writes { recordDequeued(write) }
-    let answers = reveals.takeDue(revealCount).map(\.operation)
-    batch.released += answers.map(\.digest)
+    let answers = reveals.takeDue(revealCount)
+    batch.released += answers.compactMap(\.storageDigest)
     // The leading reveals may come from a Byzantine node's escrow.
     let trusted = writes.contains(where: \.isRaw) ? count : revealCount
-    let bundle = sign(answers.map(\.bytes) + operations, firstTime, trustingFrom: trusted)
+    let bundle = sign(answers.map(\.operation) + operations, firstTime, trustingFrom: trusted)
     let position = LanePosition(lane: gossip.ownLane, number: bundle.value.header.number)
     var index = revealCount
     for write in writes {
-      batch.withheld += write.answers.map(\.operation)
-      for answer in write.answers { reveals.add(answer) }
+      for var answer in write.answers {
+        let stamp = bundle.value.stamp(ofOperation: index + answer.index)
+        batch.withheld.append(answer.withhold(committedAt: stamp))
+        reveals.add(answer)
+      }
       let identifiers = write.operations.indices.map {
         OperationID(bundle: position, index: index + $0)
       }

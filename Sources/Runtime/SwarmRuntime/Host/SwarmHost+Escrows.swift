@@ -14,7 +14,7 @@ extension SwarmHost {
   }
 
   private func escrow(
-    _ answers: ArraySlice<WithheldOperation>, completion: @escaping (Bool) -> Void
+    _ answers: ArraySlice<[UInt8]>, completion: @escaping (Bool) -> Void
   ) {
     let operations = machine.escrows(of: answers.prefix(Self.answersPerWrite))
     guard !operations.isEmpty else { return completion(true) }
