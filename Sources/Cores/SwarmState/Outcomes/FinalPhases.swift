@@ -202,6 +202,12 @@ package struct FinalPhases: Sendable {
     return corrected
   }
 
+  /// Returns the deadline with which an open question was asked. Reads nothing from the disk.
+  package func deadline(ofOpen question: QuestionID) -> UInt64? {
+    guard let lifecycle = lifecycles[question], lifecycle.phase == .open else { return nil }
+    return lifecycle.isClosedEarly ? nil : lifecycle.ends
+  }
+
   /// Returns the lifecycle of a `corrected` question at a time, in Unix milliseconds; `nil` if its
   /// answers determine the lifecycle.
   ///

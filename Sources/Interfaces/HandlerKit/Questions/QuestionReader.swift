@@ -53,6 +53,16 @@ package struct QuestionReader: TableReader {
   /// Returns a question as it was posted, whatever has become of it in the ledger.
   package func posted(_ id: QuestionID) -> QuestionSummary? { backend.lookUp { $0.question(id) } }
 
+  /// Returns a question as it was posted, but with the deadline of the ledger's copy while that is
+  /// open. The copies of a retried ask differ in a relative deadline.
+  package func asked(_ id: QuestionID) -> QuestionSummary? {
+    guard var question = posted(id) else { return nil }
+    if let deadline = ledgerQuestions.deadline(ofOpen: id) {
+      question.deadlineMilliseconds = deadline
+    }
+    return question
+  }
+
   /// Whether `summary` may have to read the disk, unless `preload` precedes it.
   package var hasUnloaded: Bool { ledgerQuestions.hasUnloaded || backend.lookUp { $0.hasUnloaded } }
 
