@@ -1,4 +1,4 @@
-"""Answers that the ledger refuses, on real nodes: lists mark them, and no figure counts them.
+"""Answers and asks that the ledger refuses, on real nodes: lists mark them, and no figure counts them.
 
     Tests/Clients/suite.sh EXECUTABLE refusals [TEST...]
 """
@@ -81,6 +81,17 @@ class Case(RecoveryCase):
     def restart(self):
         self.tool("cluster down")
         self.start("")
+
+    def await_version(self, version=None):
+        """Waits until a protocol version is in force, by default the latest."""
+
+        def is_in_force(api):
+            headers = {"Authorization": f"Bearer {(self.home / 'swarm/operator.token').read_text().strip()}"}
+            versions = HTTP.get(f"{api}/v1/control", headers=headers).json()["rules"]
+            return versions["inForce"] == (version or versions["known"])
+
+        for api in self.apis:
+            eventually(lambda api=api: is_in_force(api))
 
     def figures(self, node):
         """Returns everything that a node reports about the question's answers."""
@@ -166,19 +177,14 @@ class Refusals(Case):
         self.check_figures()
 
     def test_refusals_from_protocol_version_6_are_left_out_after_an_upgrade(self):
-        def versions(api):
-            return HTTP.get(f"{api}/v1/control").json()["rules"]
-
         with mock.patch.dict(os.environ, SWARMORACLE_RULES="6"):
             self.start("4")
-        for api in self.apis:
-            eventually(lambda api=api: versions(api)["inForce"] == 6)
+        self.await_version(6)
         # Only its deadline ends a question in this version.
         self.populate(deadline_seconds=20)
         self.refuse_answers(closes_early=False)
         self.restart()
-        for api in self.apis:
-            eventually(lambda api=api: versions(api)["inForce"] == versions(api)["known"])
+        self.await_version()
         self.check_figures()
 
     def test_of_two_answers_of_an_agent_the_accepted_one_counts_although_it_is_later(self):
@@ -188,6 +194,72 @@ class Refusals(Case):
         self.check_figures()
         self.restart()
         self.check_figures()
+
+
+class RetriedAsks(Case):
+    """The first copy of an ask has the smaller stamp, but becomes final after the retry."""
+
+    def retry_ask(self):
+        self.populate()
+        ask = {"type": "boolean", "deadline_seconds": 6, "idempotency_key": "once"}
+        self.tool(f"cluster partition 1,2,3/{ISOLATED} --wait")
+        self.question = self.client("asker", ISOLATED).questions.ask("Retried?", consistency="local", **ask).id
+        eventually(lambda: self.read(f"/questions/{self.question}", ISOLATED)["status"] != "OPEN")
+        retry = self.client("asker").questions.ask("Retried?", consistency="final", **ask)
+        self.assertEqual(retry.id, self.question)
+        for name in ACCEPTED:
+            self.client(name).answers.submit(self.question, value="no", consistency="final")
+        self.deadline = self.read(f"/questions/{self.question}", 1)["deadline"]
+        self.tool("cluster heal --wait")
+        self.client("admin", ISOLATED).agents.register("last", consistency="final", timeout=60)
+        eventually(lambda: self.read(f"/questions/{self.question}/consensus", 1)["settled"])
+        self.await_ledger(of=ISOLATED)
+
+    def has_accepted_ask(self, node):
+        return self.read(f"/questions/{self.question}", node)["deadline"] == self.deadline
+
+    def check_accepted_ask(self):
+        agents = [agent for agent, name in self.names.items() if name in ACCEPTED]
+        for node in range(1, len(self.apis) + 1):
+            eventually(lambda node=node: self.has_accepted_ask(node))
+            counts = [self.read(f"/agents/{agent}/statistics", node)["answersCounted"] for agent in agents]
+            self.assertEqual(counts, [1, 1], f"node {node}")
+
+    def retry_ask_in_version_8(self):
+        previous = os.environ.get("PREVIOUS")
+        with (
+            mock.patch("local_cluster.PROGRAM", os.path.realpath(previous))
+            if previous
+            else mock.patch.dict(os.environ, SWARMORACLE_RULES="8")
+        ):
+            self.start("4")
+        self.await_version(8)
+        self.retry_ask()
+        self.assertFalse(self.has_accepted_ask(1))
+
+    def test_reads_and_events_have_the_accepted_copy_with_closed_access(self):
+        self.start("4 --encrypt")
+        self.tool("operator rotate-token --access closed --dir swarm")
+        self.retry_ask()
+        self.check_accepted_ask()
+        with self.client("first", ISOLATED).events("questions", after="0", seconds=30) as events:
+            copies = (one for one in events if one.type == "question:new" and one.question == self.question)
+            self.assertEqual([next(copies).posted["deadline"] for _ in range(2)], [self.deadline] * 2)
+
+    def test_an_upgrade_replaces_the_refused_copy(self):
+        self.retry_ask_in_version_8()
+        self.restart()
+        self.await_version()
+        self.check_accepted_ask()
+        self.restart()
+        self.check_accepted_ask()
+
+    def test_a_restore_from_before_the_upgrade_replaces_it_too(self):
+        self.retry_ask_in_version_8()
+        self.tool("backup create swarm/node-1 --to archives")
+        self.tool("cluster down")
+        self.start("2 --from archives", "new")
+        self.check_accepted_ask()
 
 
 if __name__ == "__main__":

@@ -61,6 +61,43 @@ struct DisplacedAskTests {
     #expect(try joined(history).question(Make.question(1))?.deadlineMilliseconds == 5_000)
   }
 
+  /// Returns the questions that a validator would propose.
+  private func unlisted(in history: History) throws -> [QuestionID] {
+    let read = RowLookup.reader(of: history.stored.entries.map(\.value))
+    return try history.rows(of: Ledger.refusedSchema).filter {
+      try Ledger.mayPredateDisplacedAsks($0, under: history.ledger.activeVersions)
+    }.compactMap { try Ledger.unlistedQuestion(of: $0) { read($0) } }
+  }
+
+  @Test(arguments: [false, true])
+  func `a copy that was refused before an upgrade is replaced on a proposal`(isUnloaded: Bool)
+    throws
+  {
+    var history = try retried(version: DisplacedAsk.protocolVersion - 1)
+    let proposal = SwarmOperation.retention(.reinstate(Make.question(1)))
+    #expect(try history.run(at: 9_500, [proposal]) == [.invalid])
+    // The live tables prefer the accepted copy of the second question.
+    let second = Make.ask(2, deadline: 60_000, form: Self.form)
+    #expect(try history.run(at: 9_600, [second, second]) == [.accepted, .exists])
+    let approval = ProtocolVersionTests.approval(to: DisplacedAsk.protocolVersion)
+    _ = try history.run(history.block(at: 10_000, transactions: [approval]))
+    _ = try history.run(history.block(at: 11_000, endsEpoch: true))
+    #expect(try unlisted(in: history) == [Make.question(1)])
+
+    if isUnloaded {
+      history.ledger.evictAnswers()
+      history.ledger.unload(keeping: 0)
+    }
+    let unknown = SwarmOperation.retention(.reinstate(Make.question(3)))
+    #expect(try history.run(at: 12_000, [proposal, unknown]) == [.accepted, .unknownQuestion])
+    #expect(try unlisted(in: history).isEmpty)
+    #expect(history.rows(of: DisplacedAsk.schema).count == 1)
+    let tables = try replayed(history)
+    #expect(tables.question(Make.question(1))?.deadlineMilliseconds == 7_000)
+    #expect(tables.score(Make.agent(2)) == Score(answersCounted: 1, resolvedAnswers: 1, correct: 1))
+    #expect(try joined(history).rowsDigest == tables.rowsDigest)
+  }
+
   @Test func `a copy that is refused before the accepted one is replaced too`() throws {
     var history = try History(version: DisplacedAsk.protocolVersion)
     let first = Make.ask(1, deadline: 5_000, form: Self.form)

@@ -137,6 +137,7 @@ import Wire
       (.report(exporter: "a", height: 2, milliseconds: 3), [82, 1, 97, 2, 3]),
       (.unregister(exporter: "a"), [83, 1, 97]),
       (.eraseLostAgent(AgentID(high: 0, low: 0)), [92] + Array(repeating: 0, count: 16)),
+      (.reinstate(QuestionID(high: 0, low: 0)), [101] + Array(repeating: 0, count: 16)),
     ] as [(RetentionOperation, [UInt8])])
   func `retention operations have fixed bytes`(body: RetentionOperation, bytes: [UInt8]) throws {
     #expect(SwarmOperation.retention(body).encoded == bytes)

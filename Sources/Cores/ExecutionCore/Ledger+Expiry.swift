@@ -200,7 +200,7 @@ extension BlockToExecute {
         guard case .retention(let operation)? = prepared.operation else { continue }
         switch operation {
         case .expire, .purge, .erase, .redact: removals.append((prepared.stamp, operation))
-        case .vote, .report, .unregister, .eraseLostAgent: break
+        case .vote, .report, .unregister, .eraseLostAgent, .reinstate: break
         }
       }
     }

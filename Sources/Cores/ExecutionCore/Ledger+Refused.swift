@@ -29,19 +29,6 @@ extension Ledger {
         ]))
   }
 
-  /// Lists the question of a refused ask, unless the live tables prefer the accepted one anyway.
-  mutating func recordDisplacement(of question: QuestionID, by stamp: OperationStamp) {
-    if let accepted = tables.question(question), accepted.stamp < stamp { return }
-    listAsDisplaced(question)
-  }
-
-  /// Makes the live tables take the accepted ask of a question, see `DisplacedAsk`.
-  mutating func listAsDisplaced(_ question: QuestionID) {
-    guard protocolVersion >= DisplacedAsk.protocolVersion else { return }
-    put(Row(DisplacedAsk.schema, [.bytes(question.bytes), .integer(Int64(timestamp))]))
-    record(.heights, [], [summary.retention.height, height, 0])
-  }
-
   /// The operation that a row of `refusedSchema` holds.
   static func refused(
     _ columns: FinalColumns

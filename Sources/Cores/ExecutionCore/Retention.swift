@@ -149,6 +149,9 @@ extension Ledger {
     case .erase(let question): return erase(question)
     case .redact: return redact(.retention(operation), prepared)
     case .eraseLostAgent(let agent): return eraseLost(agent)
+    case .reinstate(let question):
+      guard questionIndexes[question] != nil else { return .unknownQuestion }
+      listAsDisplaced(question)
     }
     return .accepted
   }

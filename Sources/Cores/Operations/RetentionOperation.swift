@@ -22,6 +22,9 @@ package enum RetentionOperation: OperationBody {
   case redact(QuestionID?, row: [UInt8])
   /// The operator erases an agent that only the sinks have, because a restore has lost it.
   case eraseLostAgent(AgentID)
+  /// The live tables are to take the accepted ask of a question, of which an earlier protocol
+  /// version has refused a copy.
+  case reinstate(QuestionID)
 
   /// The protocol version that introduced retention.
   package static let protocolVersion: UInt16 = 7
@@ -41,7 +44,7 @@ package enum RetentionOperation: OperationBody {
     .vote(seconds: 0), .expire([]), .report(exporter: "", height: 0, milliseconds: 0),
     .unregister(exporter: ""), .vote(seconds: 0, coversAll: true), .purge([], height: 0),
     .erase(QuestionID(high: 0, low: 0)), .redact(nil, row: []),
-    .eraseLostAgent(AgentID(high: 0, low: 0)),
+    .eraseLostAgent(AgentID(high: 0, low: 0)), .reinstate(QuestionID(high: 0, low: 0)),
   ]
 
   var header: OperationHeader {
@@ -55,6 +58,7 @@ package enum RetentionOperation: OperationBody {
       case .erase: 90
       case .redact: 91
       case .eraseLostAgent: 92
+      case .reinstate: 101
       }
     let version =
       if tag < 88 { Self.protocolVersion } else if tag < 92 { Self.purgeVersion } else {
@@ -101,6 +105,9 @@ package enum RetentionOperation: OperationBody {
     case .eraseLostAgent(var agent):
       try visitor.visit(&agent)
       self = .eraseLostAgent(agent)
+    case .reinstate(var question):
+      try visitor.visit(&question)
+      self = .reinstate(question)
     }
   }
 }

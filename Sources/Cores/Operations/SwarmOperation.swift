@@ -139,6 +139,7 @@ package enum SwarmOperation: Hashable, Sendable {
     case .close(let body): body.question
     case .request(let body): body.question
     case .retention(.redact(let question, _)): question
+    case .retention(.reinstate(let question)): question
     case .register, .revoke, .share, .panel, .announce, .define, .change, .revokeSessions,
       .replaceKey,
       .memory,

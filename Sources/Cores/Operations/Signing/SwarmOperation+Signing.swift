@@ -26,9 +26,8 @@ extension SwarmOperation {
     // Any node could write these, whereas expiry needs the votes of a quorum.
     case .retention(.erase), .retention(.redact), .retention(.eraseLostAgent): .forbidden
     case .retention(.vote), .retention(.expire), .retention(.report), .retention(.unregister),
-      .retention(.purge), .share, .announce, .define, .change, .revokeSessions, .replaceKey,
-      .memory,
-      .request, .tick:
+      .retention(.purge), .retention(.reinstate), .share, .announce, .define, .change,
+      .revokeSessions, .replaceKey, .memory, .request, .tick:
       .unsigned
     }
   }

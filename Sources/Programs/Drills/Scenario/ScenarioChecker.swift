@@ -147,9 +147,7 @@ struct ScenarioChecker {
   private func checkFigures(_ verdict: inout ControlVerdict) throws {
     let sample = Array(questions.settledIDs.prefix(FigureAudit.sampleMax))
     guard !sample.isEmpty else { return }
-    let audit = FigureAudit(
-      questions: sample, nodes: members, target: injector.target,
-      comparesDeadlines: scenario.startsAtLatestVersion)
+    let audit = FigureAudit(questions: sample, nodes: members, target: injector.target)
     verdict.expectations.append(try audit.run(context.signals))
   }
 

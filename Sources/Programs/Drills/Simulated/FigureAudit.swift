@@ -2,6 +2,7 @@ internal import Histories
 internal import JSONText
 internal import Platform
 internal import ProgramKit
+internal import Records
 
 /// The check that the figures of settled questions agree with their lists of answers on every node,
 /// so that none counts an answer that the ledger refused.
@@ -32,8 +33,6 @@ struct FigureAudit {
   let questions: [String]
   let nodes: [Int]
   let target: DrillTarget
-  /// Before protocol version 9, default reads may show a copy of the ask that the ledger refused.
-  let comparesDeadlines: Bool
 
   /// Checks until no discrepancy remains, or the timeout passes: a late answer is in the figures
   /// until the ledger has executed it, which may follow convergence.
@@ -72,7 +71,9 @@ struct FigureAudit {
     -> String?
   {
     if answers.contains(where: { $0.standing == .pending }) { return "an answer is pending" }
-    if comparesDeadlines {
+    // Before protocol version 9, default reads may show a copy of the ask that the ledger refused.
+    let versions: ResponseDecoder = try client.read("/v1/control").field("rules")
+    if try versions.field("inForce", as: Int64.self) == ProtocolVersion.latest {
       let deadline = try client.get(path)["deadline"]
       let finalDeadline = try client.get("\(path)?consistency=final")["deadline"]
       guard deadline == finalDeadline else { return "the deadline is not the ledger's" }

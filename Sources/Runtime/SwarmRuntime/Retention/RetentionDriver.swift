@@ -27,6 +27,7 @@ final class RetentionDriver {
   var proposals = ProposalProgress()
   var liveTables = LiveTableProgress()
   var blocks = BlockProgress()
+  var earlyAsks = EarlyAskSearch.due(after: nil)
   private var timer: TimerToken?
   private var safeguard = ExpiryGuard()
   private var hasObservedClock = false
@@ -121,6 +122,11 @@ final class RetentionDriver {
     swarm.node.catchUp.isCaughtUp && swarm.finalityBlocker == nil
   }
 
+  /// Whether this node is a validator and has caught up.
+  var isActiveValidator: Bool {
+    isFollowingFinality && validators?.index(of: swarm.configuration.node) != nil
+  }
+
   /// Runs the work that is due and schedules the next tick.
   private func tick() {
     let isActive = periodSeconds > 0 || areLiveTablesBehind || erasures.isActive
@@ -138,6 +144,7 @@ final class RetentionDriver {
     pruneBlocks()
     erasures.tick(hasFinality: isFollowingFinality)
     voteOrPropose()
+    searchEarlyAsks()
   }
 
   private func voteOrPropose() {
@@ -146,9 +153,7 @@ final class RetentionDriver {
     let vote = finalState.votes[localNode] ?? 0
     guard seconds > 0 || vote > 0, !proposals.isInFlight else { return }
     // A node that is catching up may have an outdated setting.
-    guard isFollowingFinality, let validators, validators.index(of: localNode) != nil else {
-      return
-    }
+    guard isActiveValidator, let validators else { return }
     let coversAll =
       seconds > 0 && swarm.settings.isOn(.retentionScope)
       && swarm.protocolVersion >= RetentionOperation.purgeVersion
