@@ -72,6 +72,67 @@ struct PanelComparisonTests {
         == .bool(true))
   }
 
+  private static let order = #"{"properties":{"id":{},"ok":{},"risk":{"enum":["low","high"]}}}"#
+
+  private static func calls(_ arguments: String) throws -> JSONValue {
+    let list = try #require(JSONValue(parsing: arguments)?.array)
+    return ["toolCalls": .array(list.map { ["name": "f", "arguments": $0] })]
+  }
+
+  @Test(arguments: [
+    (
+      #"{"items":\#(order)}"#,
+      [
+        #"[{"id":"A","ok":false,"risk":"low"}]"#, #"[{"id":"A","ok":true,"risk":"high"}]"#,
+        #"[{"id":"A","ok":true,"risk":"low"}]"#,
+      ]
+    ),
+    (
+      #"{"items":{"properties":{"check":{"enum":["safe","kind"]}}}}"#,
+      [
+        #"[{"check":"safe","ok":true},{"check":"kind","ok":true}]"#,
+        #"[{"check":"safe","ok":false},{"check":"kind","ok":false}]"#,
+        #"[{"check":"kind","ok":true},{"check":"safe","ok":false}]"#,
+      ]
+    ),
+    (
+      #"{"items":{"enum":["bug","spam","urgent"]}}"#,
+      [#"["spam","bug"]"#, #"["urgent"]"#, #"["bug","urgent"]"#]
+    ),
+  ])
+  func `the majority on each item of a list wins`(schema: String, drafts: [String]) throws {
+    let path = try ask(schema: schema)
+    panel.replyAll(path, .string(drafts[0]), .string(drafts[1]), .string(drafts[2]))
+    #expect(panel.fixture.must(.get, path)["answer"]?["content"] == .string(drafts[2]))
+  }
+
+  @Test func `a single call agrees with the same call among several`() throws {
+    let path = try ask(schema: Self.order, asTool: true)
+    let winner = try Self.calls(#"[{"id":"A","ok":true},{"id":"B","ok":false}]"#)
+    panel.replyAll(
+      path, try Self.calls(#"[{"id":"A","ok":false},{"id":"B","ok":true}]"#),
+      try Self.calls(#"[{"id":"A","ok":true}]"#), winner)
+    #expect(panel.fixture.must(.get, path)["answer"] == winner)
+  }
+
+  @Test func `opposite calls disagree, although only their decisions are compared`() throws {
+    let path = try ask(schema: Self.order, compare: ["/ok"], asTool: true)
+    let winner = try Self.calls(#"[{"id":"A","ok":true},{"id":"B","ok":false}]"#)
+    panel.replyAll(
+      path, try Self.calls(#"[{"id":"A","ok":false},{"id":"B","ok":true}]"#), winner,
+      try Self.calls(#"[{"id":"B","ok":false,"risk":"low"},{"id":"A","ok":true}]"#))
+    let view = panel.fixture.must(.get, path)
+    #expect(view["answer"] == winner && view["agreeing"] == .number(2))
+  }
+
+  @Test(arguments: [("steps", 3), ("workSteps", 3), ("next_steps", 2)])
+  func `only the steps that lead to an answer are ignored`(name: String, agreeing: Int) throws {
+    let path = try ask(schema: "{}")
+    let draft = { (step: String) in JSONValue.string(#"{"answer":"Yes","\#(name)":["\#(step)"]}"#) }
+    panel.replyAll(path, draft("refund"), draft("close"), draft("close"))
+    #expect(panel.fixture.must(.get, path)["agreeing"] == .number(agreeing))
+  }
+
   @Test func `tool arguments are coerced without loss`() throws {
     let path = try ask(
       schema: #"{"properties":{"a":{"type":"integer"},"b":{"type":"string"}}}"#, asTool: true)

@@ -25,7 +25,9 @@ struct ClosedFieldsTests {
       for arguments in [data, .string(data.compactText)] {
         let call: JSONValue = ["name": "f", "arguments": arguments]
         let fields = SchemaCheck.closedFields(ofCalls: [call], at: pointers) { _ in schema }
-        #expect(fields == expected.map { "f" + $0 }, "\(name)")
+        // Unlike output, a call also has items of its own.
+        let values = expected.filter { $0.first != "[" }.map { "f" + $0 }
+        #expect(fields.filter { $0.first != "[" } == values, "\(name)")
       }
     }
   }

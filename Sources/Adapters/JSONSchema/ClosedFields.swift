@@ -2,21 +2,34 @@ internal import JSONText
 
 /// The enums and booleans of a draft, in the order in which a panel votes on them.
 ///
-/// A list is one field. Before it, each of its objects is a field too, named by the values that
-/// tell it from the others, since approving A and rejecting B does not agree with the reverse. The
-/// same holds for several calls of a tool.
+/// A list is one field. Before it come its *items*, which match across drafts in any order: each of
+/// its strings, or each field of its objects. An item starts with a label, the JSON array of the
+/// values that tell its object from the others, since approving A and rejecting B does not agree
+/// with the reverse. The calls of a tool have items too.
 struct ClosedFields {
   /// A value, and its enums and booleans in their places; `.null` if it has none.
   struct Part {
     let data: JSONValue
     let closed: JSONValue
+    /// The values from which its label is taken.
+    var identifiers: [JSONValue]
+
+    init(data: JSONValue, closed: JSONValue) {
+      self.data = data
+      self.closed = closed
+      let closedNames = Set((closed.object ?? []).map(\.key))
+      let open = (data.object ?? []).filter {
+        !closedNames.contains($0.key) && !SchemaCheck.isExplanatory($0.key)
+      }
+      identifiers = open.map(\.value).filter { $0.object == nil && $0.array == nil }
+        .map(\.normalized).filter { $0.string != nil || $0.integer != nil }
+    }
   }
 
   private enum Kind {
     case value
     /// A field that is omitted, `null` or an empty list.
     case empty
-    /// An object in a list, or one of several calls.
     case item
   }
 
@@ -50,7 +63,9 @@ struct ClosedFields {
         add(Part(data: data[member.key] ?? .null, closed: member.value), at: "\(path)/\(name)")
       }
     } else if !part.closed.isNull {
-      add(items: zip(part.data.array ?? [], part.closed.array ?? []).map(Part.init), at: path)
+      let elements = part.closed.array ?? []
+      add(items: elements.filter { $0.string != nil }.map { [Self.label([$0]) + path] })
+      add(objects: zip(part.data.array ?? [], elements).map(Part.init), at: path)
       let text = "\(path)=\(part.closed.normalized.compactText)"
       entries.append((part.closed == [] ? .empty : .value, text))
     }
@@ -58,7 +73,7 @@ struct ClosedFields {
 
   /// Adds the calls of one tool, whatever their order.
   mutating func add(calls: [Part], to tool: String) {
-    add(items: calls, at: tool, unnamed: "")
+    add(objects: calls, at: tool)
     let lists = calls.map { call in
       var fields = ClosedFields()
       fields.add(call, at: tool)
@@ -67,40 +82,44 @@ struct ClosedFields {
     entries += lists.sorted { $0.key.precedesInBytes($1.key) }.flatMap(\.entries)
   }
 
-  /// Adds two or more items. If nothing tells them apart, they need the label `unnamed`.
-  private mutating func add(items: [Part], at path: String, unnamed: String? = nil) {
-    guard items.count > 1,
-      let labels = Self.labels(of: items) ?? unnamed.map({ label in items.map { _ in label } })
-    else { return }
-    var texts: [String] = []
-    for (item, label) in zip(items, labels) {
-      guard let members = item.closed.object, !members.isEmpty else { continue }
-      texts.append("\(path)\(label)=\(item.closed.normalized.compactText)")
-    }
-    entries += texts.sorted { $0.precedesInBytes($1) }.map { (.item, $0) }
-  }
-
   /// Returns the fewest leading values that tell objects apart; `nil` if there are none.
-  private static func labels(of parts: [Part]) -> [String]? {
-    let values = parts.map(identifyingValues)
-    guard !values.contains(where: \.isEmpty) else { return nil }
+  static func labels(from identifiers: [[JSONValue]]) -> [String]? {
+    guard !identifiers.contains(where: \.isEmpty) else { return nil }
     for count in 1...labelValuesMax {
-      let labels = values.map {
-        let text = JSONValue.array(Array($0.prefix(count))).compactText
-        return String(text.unicodeScalars.prefix(labelLengthMax))
-      }
+      let labels = identifiers.map { label(Array($0.prefix(count))) }
       if Set(labels.map { Array($0.utf8) }).count == labels.count { return labels }
     }
     return nil
   }
 
-  /// Returns an object's strings and integers, without its enums and explanations.
-  private static func identifyingValues(of part: Part) -> [JSONValue] {
-    let closedNames = Set((part.closed.object ?? []).map(\.key))
-    let open = (part.data.object ?? []).filter {
-      !closedNames.contains($0.key) && !SchemaCheck.isExplanatory($0.key)
+  private static func label(_ values: [JSONValue]) -> String {
+    String(JSONValue.array(values).compactText.unicodeScalars.prefix(labelLengthMax))
+  }
+
+  /// Adds the fields of objects as items. Without other values, as in a checklist, their first enum
+  /// may tell them apart.
+  private mutating func add(objects: [Part], at path: String) {
+    let firstEnums = objects.map {
+      ($0.closed.object ?? []).prefix(1).map(\.value).filter { $0.string != nil }
     }
-    return open.map(\.value.normalized).filter { $0.string != nil || $0.integer != nil }
+    let openLabels = Self.labels(from: objects.map(\.identifiers))
+    let enumLabels = objects.count > 1 ? Self.labels(from: firstEnums) : nil
+    guard let labels = openLabels ?? enumLabels else { return }
+    add(
+      items: zip(objects, labels).map { object, label in
+        var fields = ClosedFields()
+        fields.add(object, at: path)
+        let texts = fields.entries.filter { $0.kind != .item }.map { label + $0.text }
+        return Array(texts.dropFirst(openLabels == nil ? 1 : 0))
+      })
+  }
+
+  /// Adds the first item of every element, then the second, since the decision usually comes first.
+  private mutating func add(items: [[String]]) {
+    let ranked = items.flatMap { $0.enumerated() }.sorted {
+      $0.offset == $1.offset ? $0.element.precedesInBytes($1.element) : $0.offset < $1.offset
+    }
+    entries += ranked.map { (.item, $0.element) }
   }
 }
 

@@ -28,14 +28,31 @@ extension SchemaCheck {
     var fields = ClosedFields()
     let callsByTool = Dictionary(grouping: calls) { $0["name"]?.string ?? "" }
     for (tool, calls) in callsByTool.sorted(by: { $0.key.precedesInBytes($1.key) }) {
-      let parts = calls.map { call in
-        let text = call["arguments"]?.string
-        let arguments = text.map(JSONValue.init(parsing:)) ?? call.nonNull("arguments")
-        return schema(call).part(of: arguments ?? [:], at: pointers)
-      }
-      fields.add(calls: parts, to: tool)
+      fields.add(calls: calls.map { schema($0).part(ofCall: $0, at: pointers) }, to: tool)
     }
     return fields.all
+  }
+
+  /// Returns a label for each call of one tool, if `pointers` select different enums or booleans
+  /// but nothing that tells to which call each belongs.
+  package static func omittedLabels(
+    ofCalls calls: [JSONValue], at pointers: [String], schema: (JSONValue) -> SchemaCheck
+  ) -> [String]? {
+    guard !pointers.isEmpty, calls.count > 1 else { return nil }
+    let parts = calls.map { schema($0).part(ofCall: $0, at: pointers) }
+    let selectsIdentifier = parts.contains {
+      !ClosedFields.Part(data: $0.data, closed: $0.closed).identifiers.isEmpty
+    }
+    guard !selectsIdentifier, parts.contains(where: { $0.closed != parts[0].closed }) else {
+      return nil
+    }
+    return ClosedFields.labels(from: parts.map(\.identifiers))
+  }
+
+  private func part(ofCall call: JSONValue, at pointers: [String]) -> ClosedFields.Part {
+    let text = call["arguments"]?.string
+    let arguments = text.map(JSONValue.init(parsing:)) ?? call.nonNull("arguments")
+    return part(of: arguments ?? [:], at: pointers)
   }
 
   private func part(of data: JSONValue, at pointers: [String]) -> ClosedFields.Part {
@@ -46,15 +63,15 @@ extension SchemaCheck {
       var check = self
       return check.closedPart(of: whole, root, omitsSteps: omitsSteps) ?? .null
     }
-    if !pointers.isEmpty {
-      let selected = Self.selected(from: whole, by: pointers)
-      let parts = Self.selected(from: closedPart(omitsSteps: false), by: pointers)
-      let closed = parts.filter { !$0.value.isNull }
-      if !selected.isEmpty || !closed.isEmpty {
-        return ClosedFields.Part(data: .object(selected), closed: .object(closed))
-      }
-    }
-    return ClosedFields.Part(data: whole, closed: closedPart(omitsSteps: true))
+    let unselected = ClosedFields.Part(data: whole, closed: closedPart(omitsSteps: true))
+    guard !pointers.isEmpty else { return unselected }
+    let selected = Self.selected(from: whole, by: pointers)
+    let parts = Self.selected(from: closedPart(omitsSteps: false), by: pointers)
+    let closed = parts.filter { !$0.value.isNull }
+    guard !selected.isEmpty || !closed.isEmpty else { return unselected }
+    var part = ClosedFields.Part(data: .object(selected), closed: .object(closed))
+    if part.identifiers.isEmpty { part.identifiers = unselected.identifiers }
+    return part
   }
 
   private static func selected(from data: JSONValue, by pointers: [String]) -> [JSONMember] {

@@ -8,6 +8,12 @@ extension SchemaCheck {
     "thought", "thoughts", "thinking", "scratchpad",
   ]
 
+  /// The words before `steps` in the names of lists that lead to an answer, unlike `next_steps`.
+  private static let workingWords: Set<String> = [
+    "reasoning", "thinking", "thought", "work", "working", "solution", "calculation",
+    "intermediate",
+  ]
+
   /// Repairs what small models get wrong in tool arguments, where that loses nothing: quoted
   /// numbers and lists, unquoted strings, and `null` for an omitted argument.
   package mutating func coerced(_ value: JSONValue, _ schema: JSONValue?, depth: Int = 0)
@@ -117,7 +123,7 @@ extension SchemaCheck {
         }
         let item = values[name] ?? scalarDefault ?? .null
         if omitsSteps, fields.count > 1, item.array != nil,
-          Self.isWorkedSteps(name, besideAnswer: hasAnswer)
+          isWorkedSteps(name, besideAnswer: hasAnswer)
         {
           return nil
         }
@@ -142,16 +148,17 @@ extension SchemaCheck {
   }
 
   /// Whether a list is named like the steps that lead to an answer.
-  private static func isWorkedSteps(_ name: String, besideAnswer: Bool) -> Bool {
-    let words = words(of: name)
-    return words.last == "steps" && (besideAnswer || words.first == "reasoning")
+  private func isWorkedSteps(_ name: String, besideAnswer: Bool) -> Bool {
+    let words = Self.words(of: name)
+    guard words.last == "steps", besideAnswer || words.first == "reasoning" else { return false }
+    return omitsAnySteps || words.count == 1 || Self.workingWords.contains(words[0])
   }
 
   private mutating func isReason(_ member: JSONMember, _ rule: JSONValue?, besideAnswer: Bool)
     -> Bool
   {
     let words = Self.words(of: member.key)
-    if Self.isWorkedSteps(member.key, besideAnswer: besideAnswer) {
+    if isWorkedSteps(member.key, besideAnswer: besideAnswer) {
       return member.value.array != nil
     }
     guard Self.isExplanatory(member.key),

@@ -16,6 +16,9 @@ package struct SchemaCheck {
   let isStrict: Bool
   /// The remaining work, in units of roughly one visited value.
   package var budget = 500_000
+  /// Whether any list of steps beside an answer counts as its explanation, as it does for the
+  /// consultations of protocol version 8.
+  package var omitsAnySteps = false
   private var patterns: [String: SchemaPattern?] = [:]
   /// The reason why the result is unreliable.
   private(set) var obstacle: String?

@@ -68,7 +68,9 @@ extension PrivateText {
   /// Returns the keys of a stored draft that answers this prompt.
   package func keys(of draft: JSONValue) -> Contribution.Keys {
     var keys = Contribution.Keys()
-    keys.action = value(of: Self.tools(of: draft) + Self.closedFields(of: draft).joined())
+    // The label of an item may be free text, which is no part of an action.
+    let fields = Self.closedFields(of: draft).filter { $0.utf8.first != UInt8(ascii: "[") }
+    keys.action = value(of: Self.tools(of: draft) + fields.joined())
     keys.wording = value(
       of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
     return keys

@@ -97,7 +97,8 @@ test("closed fields match the vectors", () => {
     }
     assert.deepEqual(closedFields(prompt, { content: JSON.stringify(data) }), fields, name);
     const ofCall = closedFields(prompt, { toolCalls: [{ name: "f", arguments: data }] });
-    assert.deepEqual(ofCall, fields.map((field) => `f${field}`), name);
+    const isValue = (field) => !field.startsWith("[");
+    assert.deepEqual(ofCall.filter(isValue), fields.filter(isValue).map((field) => `f${field}`), name);
   }
 });
 

@@ -5,7 +5,8 @@ import { byBytes, sortedJSON } from "./canonical.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
 /** A value, and its enums and booleans in their places, or null if it has none.
- * @typedef {{data: any, closed: any}} Part */
+ * `whole` is the object that pointers have selected it from.
+ * @typedef {{data: any, closed: any, whole?: Part}} Part */
 
 // The fields that a draft's record has room for, beside its set of tools.
 const votedMax = 8;
@@ -15,6 +16,9 @@ const labelValuesMax = 4;
 const explanatoryWords = new Set([
   "reason", "reasons", "reasoning", "explanation", "explanations", "rationale", "justification",
   "thought", "thoughts", "thinking", "scratchpad",
+]);
+const workingWords = new Set([
+  "reasoning", "thinking", "thought", "work", "working", "solution", "calculation", "intermediate",
 ]);
 // A recursive schema can have defaults without end.
 const defaultsDepthMax = 3;
@@ -37,7 +41,7 @@ export function closedFields(prompt, draft) {
   return fields.all();
 }
 
-/** A list is one field. Before it, each of its objects is an item, and so is each of several calls of a tool. */
+/** A list is one field. Its items precede it: each of its strings, or each field of its objects, after a label. */
 class ClosedFields {
   /** @type {Map<string, "value" | "empty" | "item">} */
   #kinds = new Map();
@@ -60,15 +64,16 @@ class ClosedFields {
         this.add({ data: member(data, name), closed: closed[name] }, `${path}/${truncated(name, nameMax)}`);
       }
     } else if (closed !== null) {
-      const items = Array.isArray(closed) ? closed.map((item, index) => ({ data: data[index], closed: item })) : [];
-      this.#addItems(items, labelsOf(items) ?? [], path);
+      const elements = Array.isArray(closed) ? closed : [];
+      this.#addItems(elements.filter((item) => typeof item === "string").map((item) => [labelOf([item]) + path]));
+      this.#addObjects(elements.map((item, index) => ({ data: data[index], closed: item })), path);
       this.#kinds.set(`${path}=${sortedJSON(closed)}`, isEmpty(closed) ? "empty" : "value");
     }
   }
 
   /** @param {Part[]} calls @param {string} tool */
   addCalls(calls, tool) {
-    this.#addItems(calls, labelsOf(calls) ?? calls.map(() => ""), tool);
+    this.#addObjects(calls, tool);
     const lists = calls.map((call) => {
       const fields = new ClosedFields();
       fields.add(call, tool);
@@ -79,12 +84,25 @@ class ClosedFields {
     }
   }
 
-  /** @param {Part[]} items @param {string[]} labels @param {string} path */
-  #addItems(items, labels, path) {
-    if (labels.length < 2) return;
-    const texts = items.flatMap(({ closed }, index) =>
-      isObject(closed) && Object.keys(closed).length > 0 ? [`${path}${labels[index]}=${sortedJSON(closed)}`] : []);
-    for (const text of texts.sort(byBytes)) this.#kinds.set(text, "item");
+  /** Without other values, as in a checklist, their first enum may tell objects apart.
+   * @param {Part[]} objects @param {string} path */
+  #addObjects(objects, path) {
+    const openLabels = labelsOf(objects.map(identifyingValues));
+    const enumLabels = objects.length > 1 ? labelsOf(objects.map(firstEnum)) : undefined;
+    this.#addItems((openLabels ?? enumLabels ?? []).map((label, index) => {
+      const fields = new ClosedFields();
+      fields.add(objects[index], path);
+      const texts = [...fields.#kinds].filter(([, kind]) => kind !== "item").map(([text]) => label + text);
+      return openLabels ? texts : texts.slice(1);
+    }));
+  }
+
+  /** Adds the first item of every element, then the second.
+   * @param {string[][]} items */
+  #addItems(items) {
+    const ranked = items.flatMap((texts) => texts.map((text, rank) => ({ text, rank })));
+    ranked.sort((left, right) => left.rank - right.rank || byBytes(left.text, right.text));
+    for (const { text } of ranked) this.#kinds.set(text, "item");
   }
 }
 
@@ -94,10 +112,9 @@ function partOf(given, schema, pointers) {
   const data = withDefaults(parsed(given), [root], root);
   const chosen = selected(data, pointers);
   const closed = selected(closedPart(data, [root], root, false), pointers).filter(([, value]) => value !== null);
-  if (chosen.length + closed.length > 0) {
-    return { data: Object.fromEntries(chosen), closed: Object.fromEntries(closed) };
-  }
-  return { data, closed: closedPart(data, [root], root, true) };
+  const whole = { data, closed: closedPart(data, [root], root, true) };
+  if (chosen.length + closed.length === 0) return whole;
+  return { data: Object.fromEntries(chosen), closed: Object.fromEntries(closed), whole };
 }
 
 /** @param {any} data @param {string[]} pointers @returns {any[][]} */
@@ -106,23 +123,33 @@ function selected(data, pointers) {
 }
 
 /** Returns the fewest leading values that tell objects apart, if there are any.
- * @param {Part[]} parts @returns {string[] | undefined} */
-function labelsOf(parts) {
-  const values = parts.map(identifyingValues);
-  if (values.some((own) => own.length === 0)) return undefined;
+ * @param {any[][]} identifiers @returns {string[] | undefined} */
+function labelsOf(identifiers) {
+  if (identifiers.some((own) => own.length === 0)) return undefined;
   for (let count = 1; count <= labelValuesMax; count += 1) {
-    const labels = values.map((own) => truncated(sortedJSON(own.slice(0, count)), labelMax));
+    const labels = identifiers.map((own) => labelOf(own.slice(0, count)));
     if (new Set(labels).size === labels.length) return labels;
   }
   return undefined;
 }
 
+/** @param {any[]} values */
+function labelOf(values) {
+  return truncated(sortedJSON(values), labelMax);
+}
+
 /** Returns an object's strings and integers, without its enums and explanations.
  * @param {Part} part @returns {any[]} */
-function identifyingValues({ data, closed }) {
+function identifyingValues({ data, closed, whole }) {
   if (!isObject(data)) return [];
   const names = Object.keys(data).filter((name) => member(closed, name) === undefined && !isExplanatory(name));
-  return names.map((name) => data[name]).filter((value) => typeof value === "string" || Number.isInteger(value));
+  const own = names.map((name) => data[name]).filter((value) => typeof value === "string" || Number.isInteger(value));
+  return whole && own.length === 0 ? identifyingValues(whole) : own;
+}
+
+/** @param {Part} part @returns {any[]} */
+function firstEnum({ closed }) {
+  return Object.values(isObject(closed) ? closed : {}).slice(0, 1).filter((value) => typeof value === "string");
 }
 
 /** @param {string} name */
@@ -148,6 +175,7 @@ function truncated(text, length) {
  * @param {string} name @param {Fields} fields */
 function isWorkedSteps(name, fields) {
   if (words(name).at(-1) !== "steps" || !Array.isArray(member(fields, name))) return false;
+  if (words(name).length > 1 && !workingWords.has(words(name)[0])) return false;
   const names = Object.keys(fields);
   const hasAnswer = names.some((other) => words(other).at(-1) === "answer");
   return names.length > 1 && (hasAnswer || words(name)[0] === "reasoning");

@@ -225,10 +225,12 @@ export function contribution(body, task) {
   if (closed.length > 0) text = { ...text, closedFields: closed };
   const tools = JSON.stringify([...new Set([...toolCalls].map((call) => call.name))].sort());
   const hashes = [tools, ...closed].slice(0, fieldsMax).map((field) => keyed(prompt, field).slice(0, fieldHashDigits));
+  // The label of an item may be free text, which is no part of an action.
+  const unlabelled = closed.filter((field) => !field.startsWith("["));
   const keys = {
     ...(closed.length > 0 && { tag: 96, fields: hashes.join("") }),
     value: keyed(prompt, text.comparedAs || text.content),
-    action: keyed(prompt, tools + closed.join("")),
+    action: keyed(prompt, tools + unlabelled.join("")),
     wording: keyed(prompt, sortedJSON(hasCalls ? toolCalls : text.content)),
   };
   return [{ ...fields, ...keys, kind: hasCalls ? 3 : value ? 1 : 2 }, text];

@@ -50,6 +50,7 @@ extension PanelPrompt {
   func decision(in data: JSONValue, _ schema: SchemaCheck) -> JSONValue {
     guard comparesDecisions else { return data.normalized }
     var schema = schema
+    schema.omitsAnySteps = !votesOnClosedFields
     // Pointers that select nothing would make all drafts agree.
     if let fields = schema.fields(of: data, at: pointers) { return fields }
     return schema.decision(in: data, schema.root, omitsReasons: true).normalized
@@ -167,8 +168,18 @@ extension PanelPrompt {
 
   /// Returns the key of tool calls, in any order.
   func key(ofCalls calls: [JSONValue]) -> String {
-    calls.map { Self.key(of: $0, decision(inCall: $0, of: calls.count)) }.sorted().joined(
-      separator: " ")
+    let callsByTool = Dictionary(grouping: calls) { $0["name"]?.string ?? "" }
+    let keys = callsByTool.values.flatMap { group in
+      let keys = group.map { Self.key(of: $0, decision(inCall: $0, of: calls.count)) }
+      // Approving A and rejecting B differs from the reverse, even if only verdicts are compared.
+      let labels = SchemaCheck.omittedLabels(
+        ofCalls: group, at: votesOnClosedFields ? pointers : []
+      ) {
+        schema(ofCall: $0, of: calls.count)
+      }
+      return labels.map { zip($0, keys).map(+) } ?? keys
+    }
+    return keys.sorted().joined(separator: " ")
   }
 
   func decision(inCall call: JSONValue, of count: Int = 1) -> JSONValue {

@@ -20,6 +20,7 @@ EXPLANATORY_WORDS = {
     "reason", "reasons", "reasoning", "explanation", "explanations", "rationale", "justification",
     "thought", "thoughts", "thinking", "scratchpad",
 }  # fmt: skip
+WORKING_WORDS = {"reasoning", "thinking", "thought", "work", "working", "solution", "calculation", "intermediate"}
 MISSING = object()
 # A recursive schema can have defaults without end.
 DEFAULTS_DEPTH_MAX = 3
@@ -47,6 +48,8 @@ class _Part(NamedTuple):
 
     data: Any
     closed: Any
+    # The object that pointers have selected it from.
+    whole: _Part | None = None
 
 
 class _Kind(Enum):
@@ -56,7 +59,7 @@ class _Kind(Enum):
 
 
 class _ClosedFields:
-    """A list is one field. Before it, each of its objects is an item, and so is each of several calls of a tool."""
+    """A list is one field. Its items precede it: each of its strings, or each field of its objects, after a label."""
 
     def __init__(self) -> None:
         self.kinds: dict[str, _Kind] = {}
@@ -75,12 +78,13 @@ class _ClosedFields:
             for name, closed in part.closed.items():
                 self.add(_Part(part.data.get(name), closed), f"{path}/{name[:NAME_MAX]}")
         elif part.closed is not None:
-            items = [*map(_Part, part.data or [], part.closed)] if isinstance(part.closed, list) else []
-            self._add_items(items, _labels(items), path)
+            elements = part.closed if isinstance(part.closed, list) else []
+            self._add_items([[_label([element]) + path] for element in elements if isinstance(element, str)])
+            self._add_objects([*map(_Part, part.data, elements)] if elements else [], path)
             self.kinds[f"{path}={sorted_json(part.closed)}"] = _Kind.EMPTY if part.closed == [] else _Kind.VALUE
 
     def add_calls(self, calls: list[_Part], tool: str) -> None:
-        self._add_items(calls, _labels(calls) or [""] * len(calls), tool)
+        self._add_objects(calls, tool)
         lists = []
         for call in calls:
             fields = _ClosedFields()
@@ -89,12 +93,22 @@ class _ClosedFields:
         for kinds in sorted(lists, key=list):
             self.kinds |= kinds
 
-    def _add_items(self, items: list[_Part], labels: list[str], path: str) -> None:
-        if len(labels) < 2:
-            return
-        closed = [(labels[index], item.closed) for index, item in enumerate(items) if item.closed]
-        texts = sorted(f"{path}{label}={sorted_json(part)}" for label, part in closed if isinstance(part, dict))
-        self.kinds |= dict.fromkeys(texts, _Kind.ITEM)
+    def _add_objects(self, objects: list[_Part], path: str) -> None:
+        """Without other values, as in a checklist, their first enum may tell objects apart."""
+        open_labels = _labels([*map(_identifying_values, objects)])
+        enum_labels = _labels([*map(_first_enum, objects)]) if len(objects) > 1 else []
+        items = []
+        for index, label in enumerate(open_labels or enum_labels):
+            fields = _ClosedFields()
+            fields.add(objects[index], path)
+            texts = [label + text for text, kind in fields.kinds.items() if kind is not _Kind.ITEM]
+            items.append(texts if open_labels else texts[1:])
+        self._add_items(items)
+
+    def _add_items(self, items: list[list[str]]) -> None:
+        """Adds the first item of every element, then the second."""
+        ranked = sorted(pair for texts in items for pair in enumerate(texts))
+        self.kinds |= {text: _Kind.ITEM for _, text in ranked}
 
 
 def _part(data: Any, schema: Any, pointers: list[str]) -> _Part:
@@ -107,9 +121,8 @@ def _part(data: Any, schema: Any, pointers: list[str]) -> _Part:
     selected = _selected(data, pointers)
     parts = _selected(_closed_part(data, [root], root, omits_steps=False), pointers)
     closed = {name: part for name, part in parts.items() if part is not None}
-    if selected or closed:
-        return _Part(selected, closed)
-    return _Part(data, _closed_part(data, [root], root, omits_steps=True))
+    whole = _Part(data, _closed_part(data, [root], root, omits_steps=True))
+    return _Part(selected, closed, whole) if selected or closed else whole
 
 
 def _selected(data: Any, pointers: list[str]) -> Fields:
@@ -117,14 +130,17 @@ def _selected(data: Any, pointers: list[str]) -> Fields:
     return {name: value for name, value in values.items() if value is not MISSING}
 
 
-def _labels(parts: list[_Part]) -> list[str]:
+def _labels(identifiers: list[list[Any]]) -> list[str]:
     """Returns the fewest leading values that tell objects apart, if there are any."""
-    values = [*map(_identifying_values, parts)]
     for count in range(1, LABEL_VALUES_MAX + 1):
-        labels = [sorted_json(own[:count])[:LABEL_MAX] for own in values]
-        if all(values) and len(set(labels)) == len(labels):
+        labels = [_label(own[:count]) for own in identifiers]
+        if all(identifiers) and len(set(labels)) == len(labels):
             return labels
     return []
+
+
+def _label(values: list[Any]) -> str:
+    return sorted_json(values)[:LABEL_MAX]
 
 
 def _identifying_values(part: _Part) -> list[Any]:
@@ -133,7 +149,13 @@ def _identifying_values(part: _Part) -> list[Any]:
         return []
     closed = part.closed or {}
     values = [value for name, value in part.data.items() if name not in closed and not _is_explanatory(name)]
-    return [value for value in values if type(value) in (str, int) or (type(value) is float and value.is_integer())]
+    own = [value for value in values if type(value) in (str, int) or (type(value) is float and value.is_integer())]
+    return _identifying_values(part.whole) if part.whole and not own else own
+
+
+def _first_enum(part: _Part) -> list[Any]:
+    values = [*part.closed.values()] if isinstance(part.closed, dict) else []
+    return [value for value in values[:1] if isinstance(value, str)]
 
 
 def _is_explanatory(name: str) -> bool:
@@ -145,6 +167,8 @@ def _is_worked_steps(name: str, fields: Fields) -> bool:
     """Whether a field is a list of steps that only explain an answer."""
     words = _words(name)
     if words[-1:] != ["steps"] or len(fields) < 2 or not isinstance(fields.get(name), list):
+        return False
+    if len(words) > 1 and words[0] not in WORKING_WORDS:
         return False
     return words[0] == "reasoning" or any(_words(other)[-1:] == ["answer"] for other in fields)
 

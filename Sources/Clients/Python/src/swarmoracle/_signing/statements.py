@@ -206,8 +206,10 @@ def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
         text["closedFields"] = closed
         hashes = (keyed(prompt, field)[:FIELD_HASH_DIGITS] for field in [tools, *closed][:FIELDS_MAX])
         fields |= {"tag": 96, "fields": "".join(hashes)}
+    # The label of an item may be free text, which is no part of an action.
+    unlabelled = [field for field in closed if not field.startswith("[")]
     return fields | {
         "kind": 3 if calls else 1 if value else 2, "value": keyed(prompt, text.get("comparedAs") or text["content"]),
-        "action": keyed(prompt, tools + "".join(closed)),
+        "action": keyed(prompt, tools + "".join(unlabelled)),
         "wording": keyed(prompt, sorted_json(calls or text["content"])),
     }, text
