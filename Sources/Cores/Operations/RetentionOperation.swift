@@ -33,6 +33,8 @@ package enum RetentionOperation: OperationBody {
   /// The protocol version from which erased and revoked agents hold no role, and the operator can
   /// erase what the ledger lacks.
   package static let goneAgentsVersion: UInt16 = 9
+  /// The protocol version from which the live tables take the ask that the ledger has accepted.
+  package static let reinstateVersion: UInt16 = 9
   /// The maximum number of keys per proposal.
   package static let keysMax = 256
   /// The maximum number of questions per proposal and per block.
@@ -61,8 +63,12 @@ package enum RetentionOperation: OperationBody {
       case .reinstate: 101
       }
     let version =
-      if tag < 88 { Self.protocolVersion } else if tag < 92 { Self.purgeVersion } else {
-        Self.goneAgentsVersion
+      switch self {
+      case .vote(_, let coversAll): coversAll ? Self.purgeVersion : Self.protocolVersion
+      case .expire, .report, .unregister: Self.protocolVersion
+      case .purge, .erase, .redact: Self.purgeVersion
+      case .eraseLostAgent: Self.goneAgentsVersion
+      case .reinstate: Self.reinstateVersion
       }
     return OperationHeader(tag: tag, protocolVersion: version, author: nil)
   }
