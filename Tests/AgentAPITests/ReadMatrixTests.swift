@@ -182,15 +182,17 @@ struct ReadMatrixTests {
   }
 
   @Test(arguments: [false, true])
-  func `both events of a retried ask have the accepted deadline`(isSettled: Bool) throws {
+  func `events and reads have the accepted deadline before the refused copy is replaced`(
+    isSettled: Bool
+  ) throws {
     let http = ReadScenario.buildRetriedAsk(.resident, isSettled: isSettled)
-    if isSettled { try http.node.reinstateAsks() }
     let sink = try #require(http.start(.get, "/v1/events?rooms=questions&after=0").sink)
     http.node.advance(milliseconds: 100)
     let deadlines = sink.takeEvents().compactMap { $0.data["posted"] }
       .filter { $0["id"]?.string == "\(ReadScenario.question)" }.map { $0["deadline"] }
     let accepted = try #require(http.get("\(Self.question)?consistency=final").json["deadline"])
     #expect(deadlines == [accepted, accepted])
+    #expect(http.get(Self.question).json["deadline"] == accepted)
   }
 
   @Test func `an answer is on time by the accepted ask before that replaces its copy`() {

@@ -200,7 +200,6 @@ class RetriedAsks(Case):
     """The first copy of an ask has the smaller stamp, but becomes final after the retry."""
 
     def retry_ask(self):
-        self.populate()
         ask = {"type": "boolean", "deadline_seconds": 6, "idempotency_key": "once"}
         self.tool(f"cluster partition 1,2,3/{ISOLATED} --wait")
         self.question = self.client("asker", ISOLATED).questions.ask("Retried?", consistency="local", **ask).id
@@ -215,15 +214,18 @@ class RetriedAsks(Case):
         eventually(lambda: self.read(f"/questions/{self.question}/consensus", 1)["settled"])
         self.await_ledger(of=ISOLATED)
 
-    def has_accepted_ask(self, node):
-        return self.read(f"/questions/{self.question}", node)["deadline"] == self.deadline
+    def announced_deadlines(self, events):
+        copies = (one for one in events if one.type == "question:new" and one.question == self.question)
+        return [next(copies).posted["deadline"] for _ in range(2)]
+
+    def answers_counted(self, node):
+        agents = [agent for agent, name in self.names.items() if name in ACCEPTED]
+        return [self.read(f"/agents/{agent}/statistics", node)["answersCounted"] for agent in agents]
 
     def check_accepted_ask(self):
-        agents = [agent for agent, name in self.names.items() if name in ACCEPTED]
         for node in range(1, len(self.apis) + 1):
-            eventually(lambda node=node: self.has_accepted_ask(node))
-            counts = [self.read(f"/agents/{agent}/statistics", node)["answersCounted"] for agent in agents]
-            self.assertEqual(counts, [1, 1], f"node {node}")
+            eventually(lambda node=node: self.answers_counted(node) == [1, 1])
+            self.assertEqual(self.read(f"/questions/{self.question}", node)["deadline"], self.deadline)
 
     def retry_ask_in_version_8(self):
         previous = os.environ.get("PREVIOUS")
@@ -234,17 +236,20 @@ class RetriedAsks(Case):
         ):
             self.start("4")
         self.await_version(8)
+        self.populate()
         self.retry_ask()
-        self.assertFalse(self.has_accepted_ask(1))
+        self.assertEqual(self.answers_counted(1), [0, 0])
 
     def test_reads_and_events_have_the_accepted_copy_with_closed_access(self):
         self.start("4 --encrypt")
         self.tool("operator rotate-token --access closed --dir swarm")
-        self.retry_ask()
+        self.populate()
+        with self.client("first", ISOLATED).events("questions", seconds=120) as live:
+            self.retry_ask()
+            self.assertEqual(self.announced_deadlines(live)[-1], self.deadline)
         self.check_accepted_ask()
-        with self.client("first", ISOLATED).events("questions", after="0", seconds=30) as events:
-            copies = (one for one in events if one.type == "question:new" and one.question == self.question)
-            self.assertEqual([next(copies).posted["deadline"] for _ in range(2)], [self.deadline] * 2)
+        with self.client("first").events("questions", after="0", seconds=30) as replayed:
+            self.assertEqual(self.announced_deadlines(replayed), [self.deadline] * 2)
 
     def test_an_upgrade_replaces_the_refused_copy(self):
         self.retry_ask_in_version_8()

@@ -152,6 +152,11 @@ extension Ledger {
   mutating func publishLifecycle(of index: Int) {
     let state = questions[index]
     summary.update { $0.record(state.lifecycle, of: state.question) }
+    if summary.questions.askTimes(of: state.question) == nil,
+      let asked = tables.question(state.question)
+    {
+      summary.update { $0.recordAsk(of: asked) }
+    }
     publishAwaitedVotes(of: index)
     if state.lifecycle.isOver { summary.refusals.recordEnd(of: state.question) }
   }

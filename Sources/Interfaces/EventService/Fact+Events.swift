@@ -31,12 +31,12 @@ extension SharedServices {
   {
     switch operation {
     case .ask(var posting):
-      // Each copy of a retried ask has an event, which must not contradict a read. A signed ask has
-      // the same deadline in all of them.
-      let question = isSigned ? nil : questions.asked(posting.question)
-      if let question { posting.deadlineMilliseconds = question.deadlineMilliseconds }
+      // Each copy of a retried ask has an event, and the refused one may come last. A signed ask
+      // has the same deadline in all of them.
+      let accepted = isSigned ? nil : questions.acceptedAskTimes(of: posting.question)
+      if let accepted { posting.deadlineMilliseconds = accepted.deadlineMilliseconds }
       return Fact("question:new", stamp).event(
-        AskedQuestion(posting: posting, time: (question?.stamp ?? stamp).time, isSigned: isSigned),
+        AskedQuestion(posting: posting, time: accepted?.created ?? stamp.time, isSigned: isSigned),
         statementVersion: isSigned ? posting.asSigned.protocolVersion : 0)
     case .answer(let posting):
       return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))

@@ -363,7 +363,12 @@ extension QuestionHandler {
   }
 
   func view(of row: QuestionRow, _ progress: QuestionProgress) -> QuestionView {
-    QuestionView(row: row, progress: progress, statement: statement(row, progress.question.terms))
+    let statement = statement(row, progress.question.terms)
+    var row = row
+    if statement == nil, let accepted = questions.acceptedAskTimes(of: row.posting.question) {
+      row.posting.deadlineMilliseconds = accepted.deadlineMilliseconds
+    }
+    return QuestionView(row: row, progress: progress, statement: statement)
   }
 
   /// Rejects an answer that is not one of the question's choices, if it has any.

@@ -9,7 +9,7 @@ package import Records
 /// the refused copy, answers that the ledger accepts would count nowhere.
 package struct DisplacedAsk: Sendable {
   /// The first protocol version in which the ledger lists such copies.
-  package static let protocolVersion: UInt16 = 9
+  package static let protocolVersion: UInt16 = RetentionOperation.reinstateVersion
 
   /// The ledger's list of the questions for which such a copy may win. `time` is that of the last
   /// block that refused one, or that accepted the ask after it.
@@ -32,6 +32,17 @@ package struct DisplacedAsk: Sendable {
     }
     question = PreparedQuestion(accepted.posting, at: accepted.stamp)
     stamp = accepted.stamp
+  }
+}
+
+/// The fields in which the copies of a retried ask differ.
+package struct AskTimes: Sendable {
+  package let created: HybridTime
+  package let deadlineMilliseconds: UInt64
+
+  package init(_ question: QuestionSummary) {
+    created = question.stamp.time
+    deadlineMilliseconds = question.deadlineMilliseconds
   }
 }
 

@@ -70,6 +70,7 @@ package protocol SettlementStore: AnyObject, Sendable {
 /// settled question has one outcome. Copies share storage.
 package struct FinalPhases: Sendable {
   private var lifecycles = ChunkedMap<QuestionID, QuestionLifecycle>()
+  private var asks = ChunkedMap<QuestionID, AskTimes>()
   /// The lifecycles of questions in the reveal or debate phase.
   package private(set) var inProgress = ChunkedMap<QuestionID, QuestionLifecycle>()
   /// For each question in a debate, the agents that have answered and not voted in this round.
@@ -97,6 +98,11 @@ package struct FinalPhases: Sendable {
     guard lifecycle.isOver else { return }
     refused[question] = nil
     voters[question] = nil
+  }
+
+  /// Records the accepted ask of a question.
+  package mutating func recordAsk(of question: QuestionSummary) {
+    asks[question.question] = AskTimes(question)
   }
 
   /// Records the agents whose votes a debate round waits for.
@@ -131,6 +137,7 @@ package struct FinalPhases: Sendable {
   /// Unloads a settled question whose rows are committed.
   package mutating func unload(_ question: QuestionID) {
     lifecycles[question] = nil
+    asks[question] = nil
     decisions[question] = nil
     hasUnloaded = true
   }
@@ -202,11 +209,8 @@ package struct FinalPhases: Sendable {
     return corrected
   }
 
-  /// Returns the deadline with which an open question was asked. Reads nothing from the disk.
-  package func deadline(ofOpen question: QuestionID) -> UInt64? {
-    guard let lifecycle = lifecycles[question], lifecycle.phase == .open else { return nil }
-    return lifecycle.isClosedEarly ? nil : lifecycle.ends
-  }
+  /// Returns the times of the ask that the ledger has accepted, if the question is in memory.
+  package func askTimes(of question: QuestionID) -> AskTimes? { asks[question] }
 
   /// Returns the lifecycle of a `corrected` question at a time, in Unix milliseconds; `nil` if its
   /// answers determine the lifecycle.

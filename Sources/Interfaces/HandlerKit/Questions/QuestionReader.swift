@@ -53,14 +53,13 @@ package struct QuestionReader: TableReader {
   /// Returns a question as it was posted, whatever has become of it in the ledger.
   package func posted(_ id: QuestionID) -> QuestionSummary? { backend.lookUp { $0.question(id) } }
 
-  /// Returns a question as it was posted, but with the deadline of the ledger's copy while that is
-  /// open. The copies of a retried ask differ in a relative deadline.
-  package func asked(_ id: QuestionID) -> QuestionSummary? {
-    guard var question = posted(id) else { return nil }
-    if let deadline = ledgerQuestions.deadline(ofOpen: id) {
-      question.deadlineMilliseconds = deadline
-    }
-    return question
+  /// Returns the times of the ask that the ledger has accepted; `nil` until it has. Those of the
+  /// live tables differ while they have another copy of a retried ask.
+  package func acceptedAskTimes(of id: QuestionID) -> AskTimes? {
+    if let times = ledgerQuestions.askTimes(of: id) { return times }
+    // The ledger unloads only settled questions, whose copy the live tables have long replaced.
+    guard ledgerQuestions.mayBeUnloaded(id), !isResident(id) else { return nil }
+    return posted(id).map(AskTimes.init)
   }
 
   /// Whether `summary` may have to read the disk, unless `preload` precedes it.
