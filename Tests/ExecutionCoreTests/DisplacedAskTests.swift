@@ -55,6 +55,15 @@ struct DisplacedAskTests {
     #expect(try joined(History(after: history)).rowsDigest == tables.rowsDigest)
   }
 
+  @Test func `a rewind makes the live tables ask for all pages again`() throws {
+    var tables = try replayed(retried())
+    var rows: [Row] = []
+    tables.recordExpiry(before: 9, into: &rows)
+    let digest = tables.rowsDigest
+    try tables.expire(.rewind, into: &rows, reading: NoRows())
+    #expect(tables.nextExpiryHeight == 0 && tables.rowsDigest == digest)
+  }
+
   @Test func `earlier protocol versions keep the smaller stamp`() throws {
     let history = try retried(version: DisplacedAsk.protocolVersion - 1)
     #expect(history.rows(of: DisplacedAsk.schema).isEmpty)

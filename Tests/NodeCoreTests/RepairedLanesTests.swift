@@ -10,7 +10,7 @@ import Testing
 
 /// A node whose repair has kept the ledger and dropped the lanes.
 struct RepairedLanesTests {
-  @Test func `the ledger's removals wait until the lanes have returned`() throws {
+  @Test func `the lanes lack executed bundles until those have returned`() throws {
     var peer = try SingleNodeSwarm()
     let agent = AgentID(high: 1, low: 1)
     peer.submit([.define(CollectionDefinition(name: "c", policy: .counter, agent: agent))], at: 1)

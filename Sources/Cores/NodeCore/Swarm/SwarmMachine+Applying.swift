@@ -111,8 +111,8 @@ extension SwarmMachine {
   /// Whether the last page of tombstones is not applied yet.
   package var isExpiring: Bool { nextExpiryPage != nil || tables.isExpiring }
 
-  /// Whether every executed bundle has been delivered, as a page requires. A repair that keeps the
-  /// ledger leaves it ahead of the lanes for a while.
+  /// Whether every executed bundle has been delivered. A repair that keeps the ledger leaves it
+  /// ahead of the lanes, until they get the bundles from a peer.
   package var hasExecutedBundles: Bool {
     let cut = finality?.executedCut.entries ?? []
     return cut.allSatisfy { lane, number in number <= gossip.head(of: lane)?.number ?? 0 }

@@ -23,6 +23,15 @@ package struct ExpiryPage: Sendable {
   package internal(set) var asks: [DisplacedAsk] = []
   /// The first height that the page does not fully cover.
   package let nextHeight: UInt64
+  /// Whether the live tables are to forget which pages they have applied.
+  private(set) var isRewind = false
+
+  /// An empty page, after which the live tables need all pages again.
+  package static var rewind: ExpiryPage {
+    var page = ExpiryPage([MirroredRow]())
+    page.isRewind = true
+    return page
+  }
 
   /// Decodes rows that complete the changes below `nextHeight`. `read` returns the ledger's row of
   /// a question in a table.

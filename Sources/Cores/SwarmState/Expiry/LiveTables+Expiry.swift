@@ -40,6 +40,7 @@ extension LiveTables {
       work.readSnapshot == nil && loading.request == nil, "I9: questions expire within an operation"
     )
     expiry.page = page
+    if page.isRewind { expiry.nextHeight = 0 }
     work.readSnapshot = ReadSnapshot(.expiry, statistics, revisions)
     loading.request = .expiring(page.subjects)
     return true

@@ -19,15 +19,30 @@ extension RetentionDriver {
     /// The position of the last tombstone or track record base applied.
     fileprivate var cursor: ChangeCursor?
     fileprivate var pass: RequestPass?
+    /// Whether pages were applied while the lanes lacked executed bundles.
+    fileprivate var isAheadOfLanes = false
   }
 
   var areLiveTablesBehind: Bool { areTombstonesBehind || areRequestsBehind }
 
   /// Starts to read the next page, if there is one.
   func updateLiveTables() {
+    startOverIfLanesHaveReturned()
     liveTables.prefersRequests.toggle()
     if liveTables.prefersRequests || !areTombstonesBehind { reconcileRequests() }
     applyTombstones()
+  }
+
+  /// After a repair, bundles return with requests and asks that earlier pages would have removed.
+  /// Pages cannot wait for them, since they may be lost for good.
+  private func startOverIfLanesHaveReturned() {
+    guard swarm.withMachine(\.hasExecutedBundles) else {
+      liveTables.isAheadOfLanes = true
+      return
+    }
+    guard liveTables.isAheadOfLanes, canApplyPage else { return }
+    liveTables = LiveTableProgress()
+    swarm.step(.expired(.rewind))
   }
 
   private var areTombstonesBehind: Bool {
@@ -44,11 +59,11 @@ extension RetentionDriver {
     isPassRunning || liveTables.pass?.purge.height != finalState.lastPurge?.height
   }
 
-  /// Whether the live tables can take a page. They must have applied all that the ledger has.
+  /// Whether the live tables can take a page.
   private var canApplyPage: Bool {
     guard !liveTables.isReading, !swarm.isStorageBacklogged else { return false }
     let isMachineBusy = swarm.withMachine { $0.isExpiring || $0.tables.hasDuePostponed }
-    return !isMachineBusy && swarm.withMachine(\.hasExecutedBundles)
+    return !isMachineBusy
   }
 
   /// The greatest height whose removals a snapshot in progress allows.
