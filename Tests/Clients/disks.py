@@ -3,8 +3,10 @@
     python disks.py EXECUTABLE [TEST...]
 """
 
+import contextlib
 import random
 import shutil
+import sqlite3
 import subprocess
 import unittest
 
@@ -113,6 +115,58 @@ class WithPeers(DiskCase):
 
     def test_encrypted(self):
         self.survive_all("4 --encrypt")
+
+
+class DamagedBundles(DiskCase):
+    """A repair keeps the ledger, and drops a damaged bundle and those that follow it."""
+
+    def query(self, file, sql, *values):
+        with contextlib.closing(sqlite3.connect(self.node / "data/main" / file)) as database, database:
+            return database.execute(sql, values).fetchall()
+
+    def damage_bundle(self, text):
+        self.tool("cluster stop 1")
+        sql = "UPDATE bundles SET signature = zeroblob(64) WHERE instr(body, ?) RETURNING id"
+        self.assertEqual(len(self.query("log.db", sql, text.encode())), 1)
+        self.tool("recover swarm/node-1 --apply")
+        self.tool("cluster start 1")
+
+    def ask(self, text, **fields):
+        body = {"text": text, "minimumAnswers": 1, "deadlineSeconds": 3600} | fields
+        return "/v1/questions/" + self.send("POST", "/v1/questions?consistency=final", body)["id"]
+
+    def settle(self, question):
+        self.until(lambda: self.send("POST", f"{question}/close", {}))
+        self.until(lambda: self.send("GET", f"{question}/consensus")["settled"])
+        return self.send("GET", f"{question}/consensus")
+
+    def check_hidden_answer(self):
+        """Two validators are too few for an escrow."""
+        self.tool(f"agent register --name idle {self.admin} --consistency final --api {self.apis[0]}")
+        self.tool(f"agent register --name other {self.admin} --consistency final --api {self.apis[0]}")
+        question = self.ask("Is this question damaged?", mode="bft")
+        self.send("POST", f"{question}/answers?consistency=final", {"value": "yes"})
+        self.damage_bundle("Is this question damaged?")
+        self.assertEqual(self.settle(question)["answersCounted"], 1)
+
+    def test_a_hidden_answer_waits_for_its_question_to_return(self):
+        self.up("2")
+        self.check_hidden_answer()
+
+    def test_a_hidden_answer_survives_the_rejoin_of_a_pruned_node(self):
+        self.up("2", historySeconds=1, limits={"snapshotBlocks": 32})
+        self.until(lambda: self.ask("Is this history?") and self.query("log.db", "SELECT 1 FROM lane_bases"))
+        self.check_hidden_answer()
+
+    def test_a_bundle_that_is_lost_for_good_does_not_keep_an_erased_question(self):
+        self.up("1")
+        self.ask("Is this question lost?")
+        self.damage_bundle("Is this question lost?")
+        question = self.ask("Is this question erased?")
+        self.settle(question)
+        self.until(lambda: self.query("state.db", "SELECT 1 FROM question"))
+        self.tool(f"erase question {question.split('/')[-1]} {self.admin} --api {self.apis[0]}")
+        self.until(lambda: not self.query("state.db", "SELECT 1 FROM question"))
 
 
 class Alone(DiskCase):

@@ -221,25 +221,10 @@ struct LogSalvage {
     return proofs
   }
 
-  /// Returns the withheld operations that match their digests.
-  private func withheld(in source: SQLiteConnection) throws(SQLiteError) -> [WithheldOperation] {
-    var operations: [WithheldOperation] = []
-    do throws(SQLiteError) {
-      let statement = try source.prepare("SELECT digest, operation FROM withheld ORDER BY id")
-      while try statement.step() {
-        let operation = WithheldOperation(statement.bytes(1))
-        if operation.digest.bytes == statement.bytes(0) { operations.append(operation) }
-      }
-    } catch {
-      guard error.isCorruptOrMismatched else { throw error }
-    }
-    return operations
-  }
-
   private mutating func copyProofsAndWithheld(_ source: SQLiteConnection) throws(SQLiteError) {
     var batch = StorageBatch(sequence: 1)
     batch.proofs = try proofs(in: source)
-    batch.withheld = try withheld(in: source)
+    batch.withheld = try WithheldTable.salvage(source)
     try target?.commit([batch])
   }
 

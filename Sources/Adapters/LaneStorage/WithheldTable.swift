@@ -28,6 +28,21 @@ package enum WithheldTable {
     }
   }
 
+  /// Reads the operations that match their digests, up to the first corrupt page.
+  static func salvage(_ connection: SQLiteConnection) throws(SQLiteError) -> [WithheldOperation] {
+    var operations: [WithheldOperation] = []
+    do throws(SQLiteError) {
+      let statement = try connection.prepare("SELECT digest, operation FROM withheld ORDER BY id")
+      while try statement.step() {
+        let operation = WithheldOperation(statement.bytes(1))
+        if operation.digest.bytes == statement.bytes(0) { operations.append(operation) }
+      }
+    } catch {
+      guard error.isCorruptOrMismatched else { throw error }
+    }
+    return operations
+  }
+
   /// Reads all withheld operations in arrival order.
   static func all(_ connection: SQLiteConnection) throws(SQLiteError) -> [WithheldOperation] {
     let rows = try connection.rows("SELECT digest, operation FROM withheld ORDER BY id") {

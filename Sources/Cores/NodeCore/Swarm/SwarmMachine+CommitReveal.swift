@@ -15,6 +15,10 @@ internal import SwarmState
 /// Commitment and answer become durable atomically, as do the later bundle and the removal of the
 /// stored answer. After a crash, the node recovers every answer that it must reveal.
 extension SwarmMachine {
+  /// The time for which a node keeps an answer to a question that neither its tables nor the ledger
+  /// have, in milliseconds.
+  private static let missingQuestionTimeout: UInt64 = 600_000
+
   package var answersPendingReveal: Int { reveals.count }
   /// The number of answers revealed since startup.
   package var answersRevealed: UInt64 { reveals.revealedCount }
@@ -57,29 +61,31 @@ extension SwarmMachine {
   }
 
   /// Restores the operations withheld before a restart, once the tables have caught up with the
-  /// lanes: startup applies operations of later protocol versions last. Those whose question is
-  /// still unknown are released.
-  mutating func restoreWithheld() {
+  /// lanes: startup applies operations of later protocol versions last.
+  mutating func restoreWithheld(at now: Moment) {
     guard !withheld.isEmpty, !tables.hasDuePostponed else { return }
     defer { withheld = [] }
     for operation in withheld {
       if let entry = HeldEscrow(stored: operation.bytes), hold(entry) { continue }
-      guard let answer = SwarmOperation.anyReveal(in: operation.bytes),
-        let question = tables.question(answer.posting.question)
-      else {
+      let answer = SwarmOperation.anyReveal(in: operation.bytes)
+      let question = answer.flatMap { tables.question($0.posting.question) }
+      // After a repair, the question may yet return from a peer. The ledger tells when it opens.
+      guard let answer, question != nil || finality != nil else {
         batch.released.append(operation.digest)
         continue
       }
+      let deadline =
+        question?.deadlineMilliseconds ?? now.wallMilliseconds + Self.missingQuestionTimeout
       // Only the committing lane may reveal without naming the commitment.
       let stamp = answer.commitStamp ?? ownCommitStamp(of: answer)
       let namedStamp = stamp?.lane == gossip.ownLane ? nil : stamp
       var reveal = PendingReveal(
         answer, answer.encoded(naming: namedStamp, signedLike: operation.bytes),
-        deadline: question.deadlineMilliseconds, usesClock: finality == nil)
+        deadline: deadline, usesClock: finality == nil)
       reveal.storageDigest = operation.digest
       reveals.reserve([reveal])
       reveals.add(reveal)
-      if question.resolution != nil { reveals.revealNow(question.question) }
+      if let question, question.resolution != nil { reveals.revealNow(question.question) }
     }
   }
 
@@ -91,7 +97,7 @@ extension SwarmMachine {
 
   /// Schedules reveals for the questions that accept no more answers in the final state.
   mutating func applyPhases(_ phases: FinalPhases, at now: Moment) {
-    restoreWithheld()
+    restoreWithheld(at: now)
     if escrows.count > 0 { batch.released += escrows.applyPhases(phases, at: now.instant) }
     guard !reveals.isEmpty else { return }
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {

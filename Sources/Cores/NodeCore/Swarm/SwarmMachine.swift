@@ -166,7 +166,7 @@ package struct SwarmMachine: ProtocolCore {
     withheld = recovery.withheld
     guard let settings = configuration.finality else {
       tables.activate(.all)
-      restoreWithheld()
+      restoreWithheld(at: now)
       return
     }
     guard let stored = recovery.finality else {
@@ -175,7 +175,7 @@ package struct SwarmMachine: ProtocolCore {
     let plane = try FinalityPlane(settings, recovery: stored, at: now)
     adopt(plane.protocolVersion)
     finality = plane
-    restoreWithheld()
+    restoreWithheld(at: now)
   }
 
   package mutating func handle(
@@ -274,7 +274,7 @@ package struct SwarmMachine: ProtocolCore {
   }
 
   private mutating func endTurn(at now: Moment, into effects: inout SwarmEffects) {
-    restoreWithheld()
+    restoreWithheld(at: now)
     openEscrows(at: now)
     flushWrites(at: now)
     processGossipEffects(at: now, into: &effects)

@@ -26,8 +26,8 @@ struct RejoinNeeded: Error, CustomStringConvertible {
 /// ```
 ///
 /// The key, the vote journal and the Raft log are kept. Bundles newer than the snapshot move to
-/// `rescued.db`, as after a repair, so data that only this node has is not lost. Fork proofs are
-/// kept too, or the node could adopt the wrong branch again.
+/// `rescued.db`, as after a repair, so data that only this node has is not lost. Fork proofs and
+/// hidden answers are kept too.
 ///
 /// Progress is stored in one small, atomically replaced file, so a crash after any step is safe.
 package enum Rejoin {
@@ -118,7 +118,7 @@ package enum Rejoin {
     if state.scope == .rows { try RepairLog(directory: directory).removeMarker() }
     if Files.exists(log) {
       try RescuedBundles.move(from: oldDirectory, into: directory)
-      _ = try CarriedProofs.copy(from: log, into: directory)
+      try CarriedRecords.copy(from: log, into: directory)
       let count = try RescuedBundles.collect(from: log, into: directory)
       setup.logger.log(.info, "kept the bundles newer than the snapshot", ["bundles": "\(count)"])
     }
