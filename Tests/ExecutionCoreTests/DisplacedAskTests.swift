@@ -55,6 +55,17 @@ struct DisplacedAskTests {
     #expect(try joined(History(after: history)).rowsDigest == tables.rowsDigest)
   }
 
+  @Test(arguments: [(false, 9), (true, 0)] as [(Bool, Int64)])
+  func `a provisional page stores no progress`(isProvisional: Bool, stored: Int64) throws {
+    var tables = try replayed(retried())
+    var page = try ExpiryPage([], nextHeight: 9) { _, _ in nil }
+    page.isProvisional = isProvisional
+    var rows: [Row] = []
+    try tables.expire(page, into: &rows, reading: NoRows())
+    #expect(tables.nextExpiryHeight == 9)
+    #expect(rows.last { $0.table == LiveTables.expiryCursorSchema.number }?[1] == .integer(stored))
+  }
+
   @Test func `a rewind makes the live tables ask for all pages again`() throws {
     var tables = try replayed(retried())
     var rows: [Row] = []

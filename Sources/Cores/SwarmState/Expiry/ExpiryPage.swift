@@ -25,6 +25,8 @@ package struct ExpiryPage: Sendable {
   package let nextHeight: UInt64
   /// Whether the live tables are to forget which pages they have applied.
   private(set) var isRewind = false
+  /// Whether the page may have to be applied again. A restart then begins with the first page.
+  package var isProvisional = false
 
   /// An empty page, after which the live tables need all pages again.
   package static var rewind: ExpiryPage {

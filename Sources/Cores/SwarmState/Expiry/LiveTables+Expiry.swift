@@ -49,11 +49,12 @@ extension LiveTables {
   /// Continues the page until `budget` is spent or a read is needed; returns `true` when done.
   package mutating func expire(within budget: inout Int, into rows: inout [Row]) -> Bool {
     guard let height = expiry.page?.nextHeight else { return true }
+    let isProvisional = expiry.page?.isProvisional ?? false
     guard applyRemovals(within: &budget, into: &rows) else { return false }
     while resume(within: &budget, into: &rows) {
       guard let ask = expiry.page?.asks.popLast() else {
         expiry.page = nil
-        recordExpiry(before: height, into: &rows)
+        recordExpiry(before: height, isProvisional: isProvisional, into: &rows)
         return true
       }
       reinstate(ask, into: &rows)
@@ -110,9 +111,11 @@ extension LiveTables {
   }
 
   /// Records that the tables have all tombstones and bases below a height.
-  package mutating func recordExpiry(before height: UInt64, into rows: inout [Row]) {
+  package mutating func recordExpiry(
+    before height: UInt64, isProvisional: Bool = false, into rows: inout [Row]
+  ) {
     expiry.nextHeight = max(expiry.nextHeight, height)
-    rows.append(ExpiryCursor(height: expiry.nextHeight).row)
+    rows.append(ExpiryCursor(height: isProvisional ? 0 : expiry.nextHeight).row)
   }
 
   /// Forgets the rows of the first `operations`, which storage has.

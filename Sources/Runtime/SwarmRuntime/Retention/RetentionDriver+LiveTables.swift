@@ -69,6 +69,12 @@ extension RetentionDriver {
   /// The greatest height whose removals a snapshot in progress allows.
   private var heightMax: UInt64 { swarm.stores?.snapshots.pinnedHeight ?? .max }
 
+  private func apply(_ page: ExpiryPage) {
+    var page = page
+    page.isProvisional = liveTables.isAheadOfLanes
+    swarm.step(.expired(page))
+  }
+
   private func applyTombstones() {
     guard areTombstonesBehind, canApplyPage else { return }
     let cursor =
@@ -82,7 +88,7 @@ extension RetentionDriver {
       driver.liveTables.isReading = false
       guard case .success(let batch) = result, batch.height <= driver.heightMax else { return }
       driver.liveTables.cursor = batch.next
-      swarm.step(.expired(batch.page))
+      driver.apply(batch.page)
     }
   }
 
@@ -107,7 +113,7 @@ extension RetentionDriver {
       swarm.retention.liveTables.isReading = false
       guard case .success(let (pass, updates)) = result else { return }
       swarm.retention.liveTables.pass = pass
-      if !updates.isEmpty { swarm.step(.expired(ExpiryPage(updates))) }
+      if !updates.isEmpty { swarm.retention.apply(ExpiryPage(updates)) }
     }
   }
 }
