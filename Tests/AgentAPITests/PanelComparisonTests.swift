@@ -106,6 +106,16 @@ struct PanelComparisonTests {
     #expect(panel.fixture.must(.get, path)["answer"]?["content"] == .string(drafts[2]))
   }
 
+  @Test func `every item of a checklist of twenty gets a vote`() throws {
+    let path = try ask(schema: #"{"items":\#(Self.order)}"#)
+    let drafts = [[20], [1], []].map { (failing: [Int]) in
+      let items = (1...20).map { #"{"id":\#($0),"risk":"low","ok":\#(!failing.contains($0))}"# }
+      return JSONValue.string("[\(items.joined(separator: ","))]")
+    }
+    panel.replyAll(path, drafts[0], drafts[1], drafts[2])
+    #expect(panel.fixture.must(.get, path)["answer"]?["content"] == drafts[2])
+  }
+
   @Test func `a single call agrees with the same call among several`() throws {
     let path = try ask(schema: Self.order, asTool: true)
     let winner = try Self.calls(#"[{"id":"A","ok":true},{"id":"B","ok":false}]"#)
@@ -123,6 +133,15 @@ struct PanelComparisonTests {
       try Self.calls(#"[{"id":"B","ok":false,"risk":"low"},{"id":"A","ok":true}]"#))
     let view = panel.fixture.must(.get, path)
     #expect(view["answer"] == winner && view["agreeing"] == .number(2))
+
+    func declare(_ arguments: String) throws -> Reply {
+      let truth = try #require(Self.calls(arguments)["toolCalls"]).compactText
+      return panel.fixture.send(
+        .put, path + "/truth", (["value": .string(truth)] as JSONValue).compactText)
+    }
+    #expect(try declare(#"[{"ok":true},{"ok":false}]"#).status == 422)
+    #expect(
+      try declare(#"[{"id":"B","ok":false},{"id":"A","ok":true}]"#).json["correct"] == .bool(true))
   }
 
   @Test(arguments: [("steps", 3), ("workSteps", 3), ("next_steps", 2)])

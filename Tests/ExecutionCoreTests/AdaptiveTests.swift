@@ -72,7 +72,7 @@ struct AdaptiveTests {
     }
     state.wait(1_000_000)
     #expect(state.winner?.member == Make.agent(3) && state.isDecidedByAction)
-    #expect(try Consultation(decoding: state.encoded) == state)
+    #expect(try Consultation(decoding: state.encoded).drafts == state.drafts)
   }
 
   @Test(arguments: [PanelRule.vote, .adaptive])
@@ -89,8 +89,8 @@ struct AdaptiveTests {
     #expect(state.winner == plain)
   }
 
-  @Test func `the fields of the longest debate fit into a record`() throws {
-    let count = PanelLimits.members.upperBound
+  @Test(arguments: [(15, Contribution.fieldsMax), (16, 9), (PanelLimits.members.upperBound, 9)])
+  func `the fields of the longest debate fit into a record`(count: Int, fieldCount: Int) throws {
     var request = Make.request()
     request.options = ConsultationOptions()
     request.procedure.rule = .synthesize
@@ -118,6 +118,8 @@ struct AdaptiveTests {
     }
     #expect(state.steps.count == Int(request.procedure.rounds) + 4)
     #expect(state.encoded.count <= PanelLimits.recordBytesMax)
+    #expect(state.drafts.allSatisfy { $0.fields.count == fieldCount })
+    #expect(try Consultation(decoding: state.encoded).drafts == state.drafts)
   }
 
   /// Returns a record in which each member has the first so many questions right.

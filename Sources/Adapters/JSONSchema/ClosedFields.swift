@@ -2,10 +2,10 @@ internal import JSONText
 
 /// The enums and booleans of a draft, in the order in which a panel votes on them.
 ///
-/// A list is one field. Before it come its *items*, which match across drafts in any order: each of
-/// its strings, or each field of its objects. An item starts with a label, the JSON array of the
-/// values that tell its object from the others, since approving A and rejecting B does not agree
-/// with the reverse. The calls of a tool have items too.
+/// A list is one field. After all fields come the *items*, which match across drafts in any order:
+/// each string of a list, and each field of its objects or of a tool call. The item of an object
+/// starts with a label, the JSON array of the values that tell it from the others, since approving
+/// A and rejecting B does not agree with the reverse.
 struct ClosedFields {
   /// A value, and its enums and booleans in their places; `.null` if it has none.
   struct Part {
@@ -34,7 +34,7 @@ struct ClosedFields {
   }
 
   /// The number of fields that a draft's record has room for, beside its set of tools.
-  private static let votedMax = 8
+  private static let votedMax = 64
   private static let nameLengthMax = 64
   private static let labelLengthMax = 200
   private static let labelValuesMax = 4
@@ -49,9 +49,9 @@ struct ClosedFields {
     if kept.count(where: { $0.kind != .item }) > Self.votedMax {
       kept.removeAll { $0.kind == .empty }
     }
-    let room = Self.votedMax - kept.count { $0.kind != .item }
-    let excess = Set(kept.indices.filter { kept[$0].kind == .item }.dropFirst(max(room, 0)))
-    return kept.indices.filter { !excess.contains($0) }.map { kept[$0].text }
+    let fields = kept.filter { $0.kind != .item }
+    let items = kept.filter { $0.kind == .item }.prefix(max(Self.votedMax - fields.count, 0))
+    return (fields + items).map(\.text)
   }
 
   mutating func add(_ part: Part, at path: String) {
@@ -79,7 +79,9 @@ struct ClosedFields {
       fields.add(call, at: tool)
       return (key: fields.entries.map(\.text).joined(separator: "\0"), entries: fields.entries)
     }
-    entries += lists.sorted { $0.key.precedesInBytes($1.key) }.flatMap(\.entries)
+    let fields = lists.sorted { $0.key.precedesInBytes($1.key) }.flatMap(\.entries)
+    // That one of several calls has a value says less than which one has it.
+    entries += calls.count > 1 ? fields.map { (.item, $0.text) } : fields
   }
 
   /// Returns the fewest leading values that tell objects apart; `nil` if there are none.

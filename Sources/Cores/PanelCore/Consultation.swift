@@ -167,7 +167,16 @@ package struct Consultation: Hashable, Sendable {
   package mutating func add(_ contribution: Contribution) {
     guard awaits(contribution.member), let index = step.members.firstIndex(of: contribution.member)
     else { preconditionFailure("P1: \(contribution.member) is not asked in \(request.id)") }
-    steps[steps.count - 1].contributions[index] = contribution
+    steps[steps.count - 1].contributions[index] = recorded(contribution)
+  }
+
+  /// Returns a contribution as the record keeps it. That of a large panel has room for few fields.
+  package func recorded(_ contribution: Contribution) -> Contribution {
+    guard panel.members.count > FieldVote.smallPanelMembersMax else { return contribution }
+    var shortened = contribution
+    let byteCount = FieldVote.largePanelFieldsMax * Contribution.fieldHashBytes
+    shortened.fieldBytes = contribution.fieldBytes.map { Array($0.prefix(byteCount)) }
+    return shortened
   }
 
   /// Records a pass for each awaited member that can never contribute, and returns whether there

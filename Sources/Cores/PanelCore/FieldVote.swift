@@ -3,9 +3,14 @@
 enum FieldVote {
   typealias Draft = (fields: [[UInt8]], weight: UInt32)
 
+  /// The largest panel whose record has room for all fields of its drafts.
+  static let smallPanelMembersMax = 15
+  /// The number of fields that a larger panel votes on, including the set of tools.
+  static let largePanelFieldsMax = 9
+
   /// Returns the positions of the drafts that have every value which more than half of the weight
   /// has. A value is ignored if no remaining draft has it, so some draft always remains. `nil` is a
-  /// pass. O(drafts² · fields²).
+  /// pass. O(drafts² · fields).
   static func remaining(_ drafts: [Draft?]) -> [Int] {
     let total = drafts.reduce(0) { $0 + UInt64($1?.weight ?? 0) }
     var remaining = drafts.indices.filter { drafts[$0] != nil }
@@ -13,10 +18,15 @@ enum FieldVote {
     let inOrder = (0..<fieldCount).flatMap { position in
       drafts.compactMap { $0?.fields.dropFirst(position).first }
     }
+    // Used only for lookup.
+    var holders: [[UInt8]: Set<Int>] = [:]
+    for index in remaining {
+      for field in drafts[index]?.fields ?? [] { holders[field, default: []].insert(index) }
+    }
     for field in inOrder {
-      let holders = drafts.indices.filter { drafts[$0]?.fields.contains(field) ?? false }
-      let weight = holders.reduce(0) { $0 + UInt64(drafts[$1]?.weight ?? 0) }
-      let agreeing = remaining.filter(holders.contains)
+      guard let voters = holders.removeValue(forKey: field) else { continue }
+      let weight = voters.reduce(0) { $0 + UInt64(drafts[$1]?.weight ?? 0) }
+      let agreeing = remaining.filter(voters.contains)
       if 2 * weight > total, !agreeing.isEmpty { remaining = agreeing }
     }
     return remaining

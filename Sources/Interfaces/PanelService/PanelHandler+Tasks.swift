@@ -218,7 +218,9 @@ extension PanelHandler {
       guard step < consultation.steps.count else {
         throw APIProblem(.notReady, "this node is rebuilding its ledger", retryAfterSeconds: 1)
       }
-      if consultation.steps[step][contribution.member] == contribution { return true }
+      if consultation.steps[step][contribution.member] == consultation.recorded(contribution) {
+        return true
+      }
       try requirePending(in: consultation, step)
       return false
     }.map { _ in }

@@ -9,7 +9,7 @@ import { byBytes, sortedJSON } from "./canonical.js";
  * @typedef {{data: any, closed: any, whole?: Part}} Part */
 
 // The fields that a draft's record has room for, beside its set of tools.
-const votedMax = 8;
+const votedMax = 64;
 const nameMax = 64;
 const labelMax = 200;
 const labelValuesMax = 4;
@@ -41,7 +41,7 @@ export function closedFields(prompt, draft) {
   return fields.all();
 }
 
-/** A list is one field. Its items precede it: each of its strings, or each field of its objects, after a label. */
+/** A list is one field. Items follow all fields: each string of a list, and each field of an object or a call. */
 class ClosedFields {
   /** @type {Map<string, "value" | "empty" | "item">} */
   #kinds = new Map();
@@ -51,10 +51,9 @@ class ClosedFields {
     const texts = [...this.#kinds.keys()];
     const items = texts.filter((text) => this.#kinds.get(text) === "item");
     const hasRoom = texts.length - items.length <= votedMax;
-    const kept = texts.filter((text) => hasRoom || this.#kinds.get(text) !== "empty");
-    const room = votedMax - (kept.length - items.length);
-    const excess = new Set(items.slice(Math.max(room, 0)));
-    return kept.filter((text) => !excess.has(text));
+    const kept = hasRoom ? ["value", "empty"] : ["value"];
+    const fields = [...this.#kinds].filter(([, kind]) => kept.includes(kind)).map(([text]) => text);
+    return [...fields, ...items.slice(0, Math.max(votedMax - fields.length, 0))];
   }
 
   /** @param {Part} part @param {string} path */
@@ -80,7 +79,7 @@ class ClosedFields {
       return { key: [...fields.#kinds.keys()].join("\0"), kinds: fields.#kinds };
     });
     for (const { kinds } of lists.sort((left, right) => byBytes(left.key, right.key))) {
-      for (const [text, kind] of kinds) this.#kinds.set(text, kind);
+      for (const [text, kind] of kinds) this.#kinds.set(text, calls.length > 1 ? "item" : kind);
     }
   }
 

@@ -42,9 +42,9 @@ package struct Contribution: Hashable, Sendable {
     }
   }
 
-  /// The fields that are voted on one by one (the set of tools, and eight enums or booleans), and
-  /// the size of each one's hash. More would not fit into a record.
-  package static let fieldsMax = 9
+  /// The fields that are voted on one by one (the set of tools, and 64 enums or booleans), and the
+  /// size of each one's hash.
+  package static let fieldsMax = 65
   package static let fieldHashBytes = 4
 
   package var consultation = ConsultationID(high: 0, low: 0)

@@ -128,7 +128,10 @@ extension PanelPrompt {
     }
     let call = draft["toolCalls"]?.array?.first
     let parsed = JSONValue(parsing: truth)
-    if let calls = try calls(inTruth: parsed) { return key(ofCalls: calls) }
+    if let calls = try calls(inTruth: parsed) {
+      try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
+      return key(ofCalls: calls)
+    }
     if !callableTools.isEmpty, (parsed?["tool_calls"] ?? parsed) == [] {
       // No tool was to be called, which makes a winner without a call right.
       return call == nil ? (draft["comparedAs"] ?? draft["content"])?.string ?? "" : ""
@@ -171,15 +174,31 @@ extension PanelPrompt {
     let callsByTool = Dictionary(grouping: calls) { $0["name"]?.string ?? "" }
     let keys = callsByTool.values.flatMap { group in
       let keys = group.map { Self.key(of: $0, decision(inCall: $0, of: calls.count)) }
-      // Approving A and rejecting B differs from the reverse, even if only verdicts are compared.
-      let labels = SchemaCheck.omittedLabels(
-        ofCalls: group, at: votesOnClosedFields ? pointers : []
-      ) {
-        schema(ofCall: $0, of: calls.count)
-      }
-      return labels.map { zip($0, keys).map(+) } ?? keys
+      return omittedLabels(of: group, among: calls.count).map { zip($0, keys).map(+) } ?? keys
     }
     return keys.sorted().joined(separator: " ")
+  }
+
+  /// Returns the labels that the calls of one tool need in their keys. Approving A and rejecting B
+  /// differs from the reverse, even if only the verdicts are compared.
+  private func omittedLabels(of group: [JSONValue], among count: Int) -> [String]? {
+    guard votesOnClosedFields else { return nil }
+    return SchemaCheck.omittedLabels(ofCalls: group, at: pointers) { schema(ofCall: $0, of: count) }
+  }
+
+  /// Rejects a truth whose calls lack a draft's labels, since it would grade every member wrong.
+  private func checkIdentifiers(of truth: [JSONValue], beside draft: [JSONValue]) throws(APIProblem)
+  {
+    for (name, group) in Dictionary(grouping: truth, by: { $0["name"]?.string }) {
+      let drafted = draft.filter { $0["name"]?.string == name }
+      let decisions = Set(group.map { decision(inCall: $0, of: truth.count).compactText })
+      guard decisions.count > 1, omittedLabels(of: drafted, among: draft.count) != nil,
+        omittedLabels(of: group, among: truth.count) == nil
+      else { continue }
+      throw APIProblem(
+        field: "value", rule: "format",
+        "must have the arguments that tell the calls of a tool apart")
+    }
   }
 
   func decision(inCall call: JSONValue, of count: Int = 1) -> JSONValue {

@@ -12,7 +12,7 @@ from .canonical import sorted_json
 from .wire import Fields
 
 # The fields that a draft's record has room for, beside its set of tools.
-VOTED_MAX = 8
+VOTED_MAX = 64
 NAME_MAX = 64
 LABEL_MAX = 200
 LABEL_VALUES_MAX = 4
@@ -59,7 +59,7 @@ class _Kind(Enum):
 
 
 class _ClosedFields:
-    """A list is one field. Its items precede it: each of its strings, or each field of its objects, after a label."""
+    """A list is one field. Items follow all fields: each string of a list, and each field of an object or a call."""
 
     def __init__(self) -> None:
         self.kinds: dict[str, _Kind] = {}
@@ -68,10 +68,9 @@ class _ClosedFields:
         """Empty fields, which are kept all or not at all, and items take only the room that values leave."""
         items = [text for text, kind in self.kinds.items() if kind is _Kind.ITEM]
         has_room = len(self.kinds) - len(items) <= VOTED_MAX
-        kept = [text for text, kind in self.kinds.items() if has_room or kind is not _Kind.EMPTY]
-        room = VOTED_MAX - (len(kept) - len(items))
-        excess = set(items[max(room, 0) :])
-        return [text for text in kept if text not in excess]
+        kept = {_Kind.VALUE, _Kind.EMPTY} if has_room else {_Kind.VALUE}
+        fields = [text for text, kind in self.kinds.items() if kind in kept]
+        return fields + items[: max(VOTED_MAX - len(fields), 0)]
 
     def add(self, part: _Part, path: str) -> None:
         if isinstance(part.closed, dict):
@@ -91,7 +90,7 @@ class _ClosedFields:
             fields.add(call, tool)
             lists.append(fields.kinds)
         for kinds in sorted(lists, key=list):
-            self.kinds |= kinds
+            self.kinds |= dict.fromkeys(kinds, _Kind.ITEM) if len(calls) > 1 else kinds
 
     def _add_objects(self, objects: list[_Part], path: str) -> None:
         """Without other values, as in a checklist, their first enum may tell objects apart."""

@@ -20,7 +20,7 @@ TYPED, CHAT, STRUCTURED, TOOLS = range(1, 5)
 KIND_MARKER = "6b696e"
 RESPONDENTS_MAX = 256
 TEXT_MAX = 32_000
-FIELDS_MAX = 9
+FIELDS_MAX = 65
 FIELD_HASH_DIGITS = 8
 POLICY = [
     "graceSeconds", "minConfidence", "askEveryone", "samplePercent", "textSeconds", "heartbeatNodes", "cancels",
