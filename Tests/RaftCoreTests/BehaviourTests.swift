@@ -153,6 +153,17 @@ import Testing
     #expect(response.bodies(to: 2) == [.readIndexResponse(context: 77, index: 1)])
   }
 
+  @Test(
+    arguments: [(100, 60...70), (400, 18...22), (1_000, 12...15)] as [(UInt64, ClosedRange<Int>)])
+  func `sends fewer heartbeats over a long round trip`(
+    milliseconds: UInt64, expected: ClosedRange<Int>
+  ) throws {
+    var rig = try RaftHarness.establishedLeader { $0.electionBase = .seconds(100) }
+    rig.step(.measured(roundTrip: .milliseconds(milliseconds)))
+    let count = rig.advance(1_000).sends.count { $0.to == Fixture.id(1) && $0.isLeaderTraffic }
+    #expect(expected.contains(count))
+  }
+
   @Test func `sends heartbeats often under load and less often when idle`() throws {
     var rig = try RaftHarness.establishedLeader { $0.electionBase = .seconds(100) }
     func heartbeatCount(_ milliseconds: UInt64) -> Int {

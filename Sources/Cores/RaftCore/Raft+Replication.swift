@@ -238,7 +238,7 @@ extension Raft {
     if isRoundDue {
       isRoundDue = false
       round += 1
-      let interval = isActive(at: now) ? settings.heartbeatActive : settings.heartbeatIdle
+      let interval = isActive(at: now) ? activeHeartbeatInterval : settings.heartbeatIdle
       heartbeatInterval = interval
       timers.heartbeat = now + interval
       ranks = rankSuccessors()

@@ -29,6 +29,16 @@ extension Raft {
 
   var readTimeout: TimeSpan { max(settings.readTimeout, commitTime * 4) }
   var pullTimeout: TimeSpan { max(settings.pullTimeout, timers.roundTrip * 3) }
+
+  var activeHeartbeatInterval: TimeSpan { max(settings.heartbeatActive, datagramIntervalMin) }
+
+  var probeInterval: TimeSpan { max(settings.probeInterval, datagramIntervalMin) }
+
+  /// Heartbeats and probes are sent before entries. Dozens of them per round trip would fill a
+  /// small congestion window, and leave no room for any stream.
+  private var datagramIntervalMin: TimeSpan {
+    min(timers.roundTrip.fraction(1, of: 8), settings.heartbeatIdle)
+  }
   var snapshotTimeout: TimeSpan { max(settings.snapshotTimeout, commitTime * 6) }
 
   /// The expected time to commit an entry: a round trip and a sync.

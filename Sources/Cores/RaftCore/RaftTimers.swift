@@ -66,7 +66,7 @@ extension Raft {
     guard role == .follower, let leader, leader != id else { return nil }
     return max(
       timers.leaderContact + heartbeatInterval.fraction(6, of: 5),
-      timers.lastProbe + settings.probeInterval)
+      timers.lastProbe + probeInterval)
   }
 
   /// Starts the timers on the first event. Afterwards, detects process stalls and extends the
@@ -193,6 +193,6 @@ extension Raft {
   /// Records an append and switches to the short heartbeat interval.
   mutating func recordActivity(at now: Instant) {
     timers.lastActivity = now
-    timers.heartbeat = min(timers.heartbeat, now + settings.heartbeatActive)
+    timers.heartbeat = min(timers.heartbeat, now + activeHeartbeatInterval)
   }
 }
