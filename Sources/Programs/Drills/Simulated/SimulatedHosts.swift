@@ -9,6 +9,7 @@ internal import VirtualOS
 /// bring a node back after one.
 final class SimulatedHosts {
   static let versionVariable = "SWARMORACLE_RULES"
+  private static let pingInterval = TimeSpan.milliseconds(200)
 
   private let scenario: Scenario
   private let kernel: VirtualKernel
@@ -28,7 +29,9 @@ final class SimulatedHosts {
   /// The sum of each node's clock jumps, and the part of it that has a duration.
   private var jumpMilliseconds: [Int: Int64] = [:]
   private var temporaryJumpMilliseconds: [Int: Int64] = [:]
-  /// Whether the clocks of half of the nodes have been moved at one time.
+  /// The time of each node's last clock jump, which may have undone an earlier one.
+  private var jumpTimes: [Int: UInt64] = [:]
+  /// Whether the nodes may have seen half of the clocks moved at one time.
   private var hasClusterTimeMoved = false
   /// The end of the fault phase.
   private var end = UInt64.max
@@ -191,7 +194,13 @@ final class SimulatedHosts {
     machines[node].clockOffsetMilliseconds += milliseconds
     jumpMilliseconds[node, default: 0] += milliseconds
     if isTemporary { temporaryJumpMilliseconds[node, default: 0] += milliseconds }
-    let movedCount = jumpMilliseconds.values.count { $0 != 0 }
+    let now = SystemClock.nanoseconds
+    jumpTimes[node] = now
+    // Peers use a corrected clock only after three samples, and each is pinged in turn.
+    let sampleWindow = Self.pingInterval * UInt64(3 * (machines.count - 1))
+    let movedCount = jumpTimes.count { node, time in
+      jumpMilliseconds[node] != 0 || now - time < sampleWindow.nanoseconds
+    }
     if 2 * movedCount >= machines.count - scenario.joiners.count { hasClusterTimeMoved = true }
   }
 
