@@ -1,4 +1,7 @@
 import AnswerCore
+import BFTCore
+import CoreKit
+import Crypto
 import NodeCore
 import Operations
 import Primitives
@@ -100,6 +103,34 @@ import Testing
     phases.record(lifecycle, of: Self.question)
     swarm.handle(.phases(phases), at: 20)
     #expect(Self.operations(swarm.endTurn(at: 21)) == [Self.answer(1).encoded])
+  }
+
+  @Test(
+    arguments: [(20, nil, true), (60_000, nil, false), (60_000, 9, false), (60_000, 0, true)]
+      as [(UInt64, UInt64?, Bool)])
+  func `past its window, an answer is revealed only by a node that has caught up`(
+    time: UInt64, peerHeight: UInt64?, isRevealed: Bool
+  ) throws {
+    let (answered, written) = try Self.answered()
+    let peer = NodeID(key: SigningKey(seed: Digest(words: 2, 2, 2, 2)).publicKey)
+    var swarm = try SingleNodeSwarm(
+      answered.machine.tables, withheld: written.withheld, otherValidator: peer)
+    var lifecycle = QuestionLifecycle(
+      askedAt: SingleNodeSwarm.time(0), deadline: SingleNodeSwarm.time(Self.deadline))
+    lifecycle.beginOpening(at: SingleNodeSwarm.time(15))
+    var phases = FinalPhases()
+    phases.record(lifecycle, of: Self.question)
+    swarm.handle(.phases(phases), at: time)
+    if let peerHeight {
+      let status = FinalityStatus(
+        epoch: 1, view: 1, finalizedView: 0, finalizedHeight: peerHeight, finalizedHash: .zero)
+      var verifier = FinalityVerifier(chain: ChainID(digest: .zero))
+      let checked = verifier.check(.status(status))
+      swarm.handle(.connected(PeerIndex(0), peer), at: time)
+      swarm.handle(.finality(.received(try #require(checked), from: PeerIndex(0))), at: time)
+    }
+    #expect(Self.operations(swarm.endTurn(at: time + 1)).count == (isRevealed ? 1 : 0))
+    #expect(swarm.machine.answersPendingReveal == (isRevealed ? 0 : 1))
   }
 
   @Test func `a withheld answer is not revealed once the ground truth is known`() throws {

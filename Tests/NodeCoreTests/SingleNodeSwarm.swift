@@ -1,3 +1,4 @@
+import BFTCore
 import CoreKit
 import Crypto
 import NodeCore
@@ -19,7 +20,7 @@ struct SingleNodeSwarm {
 
   init(
     _ tables: LiveTables = LiveTables(), withheld: [WithheldOperation] = [],
-    pendingRevealsMax: Int = 65_536, epoch: UInt64 = 1
+    pendingRevealsMax: Int = 65_536, epoch: UInt64 = 1, otherValidator: NodeID? = nil
   ) throws {
     let cluster = ClusterID(digest: .zero)
     var configuration = SwarmConfiguration(
@@ -30,8 +31,17 @@ struct SingleNodeSwarm {
     var recovery = SwarmRecovery()
     recovery.tables = tables
     recovery.withheld = withheld
-    machine = try SwarmMachine(configuration, recovery: recovery, at: SingleNodeSwarm.moment(0))
     let node = NodeID(key: configuration.key.publicKey)
+    if let otherValidator {
+      let genesis = try #require(ValidatorSet([node, otherValidator].sorted()))
+      configuration.finality = FinalityPlaneConfiguration(
+        engine: BFTConfiguration(
+          chain: ChainID(digest: .zero), genesis: genesis, key: configuration.key))
+      var finality = FinalityRecovery(engine: BFTRecovery())
+      finality.protocolVersion = ActiveVersions(current: Tick.protocolVersion, activations: [])
+      recovery.finality = finality
+    }
+    machine = try SwarmMachine(configuration, recovery: recovery, at: SingleNodeSwarm.moment(0))
     (view.members, view.voterSets, view.changes) = ([node], [[node]], 1)
     view.protocolVersion = ProtocolVersion.initial
     handle(.cluster(view), at: 0)

@@ -51,6 +51,15 @@ extension BFT {
     return !isEpochOver && breach == nil && ahead > (validators.count - (isValidator ? 1 : 0)) / 2
   }
 
+  /// Whether most validators, this node included, have reported no final height above this node's.
+  package var isLevelWithMajority: Bool {
+    let level = peers.count { peer in
+      guard peer.isConnected, let status = peer.status else { return false }
+      return validators.index(of: peer.node) != nil && status.finalizedHeight <= finalized.height
+    }
+    return level + (isValidator ? 1 : 0) > validators.count / 2
+  }
+
   /// Requests the blocks after those just received from `peer`.
   mutating func fetchMore(
     from peer: PeerIndex, at now: Moment, into effects: inout BFTEffects

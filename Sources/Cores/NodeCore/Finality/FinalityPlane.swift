@@ -144,6 +144,9 @@ package struct FinalityPlane: Sendable {
   /// Finalized blocks that wait for execution.
   package var unexecutedCount: Int { unexecuted.count }
 
+  /// Whether the executed state is the latest final one that most validators know.
+  var isCurrent: Bool { executedHeight >= engine.finalized.height && engine.isLevelWithMajority }
+
   /// The next instant at which to call `handleDeadline`.
   package var nextDeadline: Instant? {
     var next = engine.nextDeadline

@@ -197,14 +197,18 @@ struct HeldEscrows: Sendable {
   }
 
   /// Applies the final phases; returns the storage digests of escrows that are no longer needed.
-  mutating func applyPhases(_ phases: FinalPhases, at now: Instant) -> [Digest] {
+  mutating func applyPhases(
+    _ phases: FinalPhases, at now: Instant, deferring isDeferred: (QuestionLifecycle) -> Bool
+  ) -> [Digest] {
     var dropped: [Digest] = []
     for (questionID, question) in questions {
-      let phase = phases[questionID]?.phase
-      if phase == .debating || phases.isOver(questionID, until: question.deadline) {
+      let lifecycle = phases[questionID]
+      if lifecycle?.phase == .debating || phases.isOver(questionID, until: question.deadline) {
         dropped += release(question.answers.flatMap(\.value))
         questions[questionID] = nil
-      } else if phase == .opening, question.due == nil {
+      } else if let lifecycle, lifecycle.phase == .opening, question.due == nil,
+        !isDeferred(lifecycle)
+      {
         questions[questionID]?.due = now + Self.grace
       }
     }

@@ -98,9 +98,20 @@ extension SwarmMachine {
   /// Schedules reveals for the questions that accept no more answers in the final state.
   mutating func applyPhases(_ phases: FinalPhases, at now: Moment) {
     restoreWithheld(at: now)
-    if escrows.count > 0 { batch.released += escrows.applyPhases(phases, at: now.instant) }
-    guard !reveals.isEmpty else { return }
+    areRevealsDeferred = false
+    guard escrows.count > 0 || !reveals.isEmpty else { return }
+    // A window that the clock has passed is either paused by a stall, or belongs to an old block
+    // that this node is catching up on. In that case the question may have been erased since.
+    let isCurrent = finality?.isCurrent ?? true
+    let isInDoubt = { (lifecycle: QuestionLifecycle) in
+      !isCurrent && lifecycle.ends < now.wallMilliseconds
+    }
+    batch.released += escrows.applyPhases(phases, at: now.instant, deferring: isInDoubt)
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {
+      guard !isInDoubt(lifecycle) else {
+        areRevealsDeferred = true
+        continue
+      }
       // After a stall, the next block extends the window.
       let isExtensible = (finalVersion ?? 0) >= Tick.protocolVersion
       reveals.revealNow(question, until: isExtensible ? nil : lifecycle.ends)
@@ -108,6 +119,12 @@ extension SwarmMachine {
     let lateAnswers = reveals.popEnded(phases)
     reveals.drop(lateAnswers)
     batch.released += lateAnswers.compactMap(\.storageDigest)
+  }
+
+  /// Applies the phases again once the node has caught up with the final blocks.
+  mutating func resumeReveals(at now: Moment) {
+    guard areRevealsDeferred, finality?.isCurrent == true else { return }
+    applyPhases(settlement.phases, at: now)
   }
 
   /// Schedules the pending answers to questions whose ground truth the batch declares.

@@ -91,6 +91,8 @@ package struct SwarmMachine: ProtocolCore {
 
   /// Answers that are committed and not yet revealed.
   var reveals: PendingReveals
+  /// Whether a question in the reveal phase waits for this node to catch up.
+  var areRevealsDeferred = false
   var commitDelay = CommitDelay()
 
   // Batches.
@@ -275,6 +277,7 @@ package struct SwarmMachine: ProtocolCore {
 
   private mutating func endTurn(at now: Moment, into effects: inout SwarmEffects) {
     restoreWithheld(at: now)
+    resumeReveals(at: now)
     openEscrows(at: now)
     flushWrites(at: now)
     processGossipEffects(at: now, into: &effects)
