@@ -168,6 +168,21 @@ class DamagedBundles(DiskCase):
         self.tool(f"erase question {question.split('/')[-1]} {self.admin} --api {self.apis[0]}")
         self.until(lambda: not self.query("state.db", "SELECT 1 FROM question"))
 
+    def test_a_question_that_only_the_ledger_has_can_be_closed_and_erased(self):
+        self.up("1")
+        question = self.ask("Is this question lost?", mode="bft")
+        self.tool(f"agent register --name idle {self.admin} --consistency final --api {self.apis[0]}")
+        self.send("POST", f"{question}/answers?consistency=final", {"value": "yes"})
+        self.damage_bundle("Is this question lost?")
+        self.assertTrue(self.query("log.db", "SELECT 1 FROM withheld"))
+        erase = f"erase question {question.split('/')[-1]} {self.admin} --api {self.apis[0]}"
+        self.assertIn("close it first", self.tool(erase, status=1))
+        self.send("POST", f"{question}/close", {})
+        self.until(lambda: self.send("GET", f"{question}/consensus?consistency=final")["settled"])
+        self.tool(erase)
+        self.assertEqual(HTTP.get(self.url(f"{question}?consistency=final")).status_code, 410)
+        self.assertFalse(self.query("log.db", "SELECT 1 FROM withheld"))
+
 
 class Alone(DiskCase):
     def test_a_loss_stays_a_condition_until_it_is_acknowledged(self):

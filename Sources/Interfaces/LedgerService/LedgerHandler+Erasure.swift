@@ -142,14 +142,15 @@ extension LedgerHandler {
   > {
     let (id, call) = try (context.questionID(), erasing())
     var report = try report()
-    let isUnknown = questions.expiry(of: id) == nil && questions.summary(of: id) == nil
-    if isUnknown { report.isLost = try mayHaveLostRows() }
-    // Sinks still have a question that has expired.
-    if questions.expiry(of: id) == nil, !report.isLost {
-      _ = try questions.load(for: context)
-      if let lifecycle = questions.ledgerLifecycle(of: id), !lifecycle.isOver {
+    // The ledger may have a question whose bundle a repair has dropped. Sinks still have one that
+    // has expired.
+    if let lifecycle = questions.ledgerLifecycle(of: id) {
+      guard lifecycle.isOver else {
         throw APIProblem(.notSettled, "question \(id) is not settled; close it first")
       }
+    } else if questions.expiry(of: id) == nil, questions.summary(of: id) == nil {
+      report.isLost = try mayHaveLostRows()
+      guard report.isLost else { throw questions.unknownQuestion(id) }
     }
     return try call.once("eraseQuestion", about: id.bytes) { call throws(APIProblem) in
       try call.submit([.retention(.erase(id))], result: report.recorded).map {

@@ -81,7 +81,29 @@ extension QuestionHandler {
   fileprivate func close() throws(APIProblem) -> Deferred<
     MergedResponse<ClosedQuestion, WriteReceipt>
   > {
-    let summary = try questions.load(for: context)
+    try questionToClose().then(closeIfAllowed)
+  }
+
+  /// Falls back on the ledger: only a settled question can be erased, so one whose bundle a repair
+  /// has dropped must still be able to close.
+  private func questionToClose() throws(APIProblem) -> Deferred<QuestionSummary> {
+    let id = try context.questionID()
+    if let summary = questions.summary(of: id) { return .now(summary) }
+    guard questions.ledgerLifecycle(of: id) != nil else { throw questions.unknownQuestion(id) }
+    return try readFinal(.question(id)).map { rows throws(APIProblem) in
+      guard let (row, terms, _) = rows else { throw questions.unknownQuestion(id) }
+      let posting = row.posting
+      return QuestionSummary(
+        question: id, asker: posting.asker, askerMayAsk: true, category: posting.category,
+        deadlineMilliseconds: posting.deadlineMilliseconds, minimumAnswers: posting.minimumAnswers,
+        choices: posting.choices, terms: terms, answers: 0, answersUnrevealed: 0,
+        answersCounted: 0, resolution: nil, stamp: row.stamp)
+    }
+  }
+
+  private func closeIfAllowed(_ summary: QuestionSummary) throws(APIProblem) -> Deferred<
+    MergedResponse<ClosedQuestion, WriteReceipt>
+  > {
     let closer = context.credentials.agent?.agent
     if closer != nil { try context.require(.ask) }
     guard closer == nil || closer == summary.asker else {
