@@ -26,7 +26,7 @@ struct WriteKind: Sendable {
 
   static let all =
     [agent, question, closedQuestion, hiddenAnswer, records, key, lock, webhook, setting]
-    + [replacedKey, ownedKey, consultation, exporter, readOnlyAgent] + memoryKinds
+    + [replacedKey, ownedKey, consultation, exporter, readOnlyAgent, reinstatedAsk] + memoryKinds
 
   /// The agent on whose behalf most kinds write.
   static let writer = AgentID(high: 0x09e5, low: 0)
@@ -113,6 +113,19 @@ extension WriteKind {
         tables.policy(of: question) == policy
           && tables.question(question)?.resolution?.aliases == truth.aliases
       })
+    }
+  }
+
+  /// Reinstating the copy that the live tables already have must lose nothing.
+  private static let reinstatedAsk = WriteKind(
+    name: "reinstated ask", minimumVersion: RetentionOperation.reinstateVersion
+  ) { write in
+    let question: QuestionID = write.identifier()
+    write.submit([
+      ask(write, QuestionTerms(form)), .answer(answer(to: question)),
+      .retention(.reinstate(question)),
+    ]) {
+      write.acknowledge(inTables: { $0.question(question)?.answers == 1 })
     }
   }
 
