@@ -177,8 +177,10 @@ class DamagedBundles(DiskCase):
         self.assertTrue(self.query("log.db", "SELECT 1 FROM withheld"))
         erase = f"erase question {question.split('/')[-1]} {self.admin} --api {self.apis[0]}"
         self.assertIn("close it first", self.tool(erase, status=1))
-        self.send("POST", f"{question}/close", {})
-        self.until(lambda: self.send("GET", f"{question}/consensus?consistency=final")["settled"])
+        closed = self.send("POST", f"{question}/close", {})
+        outcome = self.send("GET", f"{question}/consensus?consistency=final")
+        self.assertEqual((closed["settled"], closed["endsAt"]), (True, outcome["endsAt"]))
+        self.assertEqual(outcome["answer"], "yes")
         self.tool(erase)
         self.assertEqual(HTTP.get(self.url(f"{question}?consistency=final")).status_code, 410)
         self.assertFalse(self.query("log.db", "SELECT 1 FROM withheld"))

@@ -165,9 +165,10 @@ extension QuestionHandler {
     let settlement: Deferred<Void> =
       context.options.level < .final
       ? .now(())
-      : try questions.waitForEnd(of: summary.question, for: context, until: context.deadline)
+      : try questions.waitForEnd(
+        of: summary.question, fallback: summary, for: context, until: context.deadline)
     return try settlement.then { () throws(APIProblem) in
-      try computeProgress([questions.summary(of: summary.question) ?? summary]).map { $0[0] }
+      try computeProgress([questions.refreshed(summary)]).map { $0[0] }
     }
   }
 

@@ -50,6 +50,11 @@ package struct QuestionReader: TableReader {
     }
   }
 
+  /// Returns the current state of a question, also if the live tables lack it.
+  package func refreshed(_ question: QuestionSummary) -> QuestionSummary {
+    summary(of: question.question) ?? ledgerQuestions.corrected(question) { _ in false }
+  }
+
   /// Returns a question as it was posted, whatever has become of it in the ledger.
   package func posted(_ id: QuestionID) -> QuestionSummary? { backend.lookUp { $0.question(id) } }
 

@@ -5,7 +5,7 @@ package import Primitives
 package import Records
 package import ServiceKit
 internal import SwarmBackend
-internal import SwarmState
+package import SwarmState
 
 extension QuestionReader {
   /// The time for which a demand for a block holds a place among the waiting writes.
@@ -22,12 +22,14 @@ extension QuestionReader {
   }
 
   /// Completes when a question has ended for good, at the deadline, or when the node stops serving.
-  package func waitForEnd(of id: QuestionID, for context: RequestContext, until deadline: Instant)
-    throws(APIProblem)
-    -> Deferred<Void>
-  {
-    guard shared.isServing, backend.now < deadline, let question = summary(of: id),
-      !hasEnded(question), !context.isDisconnected()
+  /// `fallback` stands in for a question that only the ledger has.
+  package func waitForEnd(
+    of id: QuestionID, fallback: QuestionSummary? = nil, for context: RequestContext,
+    until deadline: Instant
+  ) throws(APIProblem) -> Deferred<Void> {
+    guard shared.isServing, backend.now < deadline,
+      let question = fallback.map(refreshed) ?? summary(of: id), !hasEnded(question),
+      !context.isDisconnected()
     else { return .now(()) }
     // No event announces the question's deadline, or that finality has stopped.
     let now = backend.wallMilliseconds
@@ -44,7 +46,7 @@ extension QuestionReader {
       demandBlock(for: backend.lanes.filter { !isFinal(through: $0) }.map { ($0.lane, $0.number) })
     }
     return try wait(on: .question(id), for: context, until: end).then { () throws(APIProblem) in
-      try waitForEnd(of: id, for: context, until: deadline)
+      try waitForEnd(of: id, fallback: fallback, for: context, until: deadline)
     }
   }
 
