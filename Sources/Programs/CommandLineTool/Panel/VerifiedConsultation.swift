@@ -45,9 +45,11 @@ struct VerifiedConsultation {
     }
     for draft in recount.contributions where draft.kind.isDraft {
       guard let prompt, let text = texts[draft.text] else { continue }
+      var expected = draft
+      if draft.fieldBytes != nil { expected.fieldBytes = prompt.fieldBytes(of: text) }
       guard (text["comparedAs"] ?? text["content"])?.string.map(prompt.value) == draft.value,
         recount.request.options == nil || draft.keys == prompt.keys(of: text),
-        draft.fieldBytes == nil || draft.fieldBytes == prompt.fieldBytes(of: text)
+        draft == recount.recorded(expected)
       else {
         throw .receipt("the draft of \(draft.member) was counted as another answer")
       }
