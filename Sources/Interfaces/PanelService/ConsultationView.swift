@@ -68,12 +68,17 @@ package struct ConsultationView: DescribedObject, Listed {
       return nil
     }
     let tool = { (draft: JSONValue?) in draft?["toolCalls"]?.array?.first?["name"] }
+    let comparable = answers.filter { tool($0.draft) == tool(winner) }.map { answer in
+      let members = answer.draft?["fields"]?.object ?? []
+      let values = Dictionary(members.map { ($0.key, $0.value) }) { first, _ in first }
+      return (values: values, count: answer.agents.count)
+    }
     return .object(
-      fields.prefix(64).map { field in
-        let equal = answers.filter {
-          tool($0.draft) == tool(winner) && $0.draft?["fields"]?[field.key] == field.value
+      fields.map { field in
+        let count = comparable.reduce(0) {
+          $0 + ($1.values[field.key] == field.value ? $1.count : 0)
         }
-        return JSONMember(key: "/" + field.key, value: .number(equal.flatMap(\.agents).count))
+        return JSONMember(key: "/" + field.key, value: .number(count))
       })
   }
 
