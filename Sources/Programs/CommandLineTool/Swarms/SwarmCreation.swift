@@ -123,8 +123,10 @@ enum SwarmCreation {
     let file = APICredentials.adminKeyFile(of: name, in: cluster.directory)
     guard !Files.exists(file) else { return }
     let genesis = try Genesis(contentsOf: genesisPath(in: cluster.directory))
+    // The default limit on agents is below that on a panel's members.
+    let settings = [JSONMember(key: "maxAgents", value: .number(0))]
     _ = try create(
-      name, [], cluster.credentials.client(cluster.endpoints), file: file,
+      name, settings, cluster.credentials.client(cluster.endpoints), file: file,
       key: adminKey(of: name, in: genesis, on: Array(genesis.validators.prefix(4))), console)
   }
 
