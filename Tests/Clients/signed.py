@@ -15,6 +15,7 @@ import tempfile
 import threading
 import unittest
 import urllib.error
+import urllib.parse
 import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -445,6 +446,36 @@ class Manual(unittest.TestCase):
             request = urllib.request.Request(f"{panel['baseUrl']}/chat/completions", json.dumps(chat).encode(), headers)
             with urllib.request.urlopen(request) as reply:
                 self.assertIn("reject", json.load(reply)["choices"][0]["message"]["content"], rule)
+
+    def test_a_large_panel_votes_on_a_checklist_and_its_receipt_verifies(self):
+        names, items = [f"model-{member}" for member in range(16)], [f"item{item:02}" for item in range(70)]
+
+        def respond(request):
+            """Only the last member is right. Two others share a mistake."""
+            mistake = [20, 20, *range(21, 34), None][names.index(request["model"])]
+            return {"content": json.dumps({item: index != mistake for index, item in enumerate(items)})}
+
+        home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        models = self.enterContext(Models(names=names, script=respond))
+        self.addCleanup(models.shutdown)
+        self.addCleanup(run, PROGRAM, "panel", "down", "--dir", home)
+        options = "--signed", "--derive=off", *models.options, "--dir", home
+        panel = json.loads(run(PROGRAM, "panel", "up", *options, "-o", "json").stdout)
+        headers = {"Authorization": f"Bearer {Path(panel['keyFile']).read_text().strip()}"}
+        schema = {"type": "object", "properties": {item: {"type": "boolean"} for item in items}}
+        chat = REVIEW_CHAT | {"model": "swarm", "swarm": {"decide": "vote"}}
+        chat["response_format"] = {"type": "json_schema", "json_schema": {"name": "checklist", "schema": schema}}
+        request = urllib.request.Request(f"{panel['baseUrl']}/chat/completions", json.dumps(chat).encode(), headers)
+        with urllib.request.urlopen(request) as response:
+            reply = json.load(response)
+        self.assertEqual(json.loads(reply["choices"][0]["message"]["content"]), dict.fromkeys(items, True))
+        counts = reply["swarm"]["fields"]
+        self.assertEqual((len(counts), counts["/item20"], counts["/item69"]), (70, 14, 16))
+        url = urllib.parse.urljoin(panel["baseUrl"], reply["swarm"]["receipt"])
+        with urllib.request.urlopen(urllib.request.Request(url, headers=headers)) as response:
+            (home / "receipt.json").write_bytes(response.read())
+        genesis = next(home.glob("node-1/data/swarms/*/genesis.json"))
+        run(PROGRAM, "verify-proof", home / "receipt.json", "--genesis", genesis)
 
 
 class LyingNode(Case):

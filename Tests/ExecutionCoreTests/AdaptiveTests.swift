@@ -89,8 +89,8 @@ struct AdaptiveTests {
     #expect(state.winner == plain)
   }
 
-  @Test(arguments: [(15, Contribution.fieldsMax), (16, 9), (PanelLimits.members.upperBound, 9)])
-  func `the fields of the longest debate fit into a record`(count: Int, fieldCount: Int) throws {
+  @Test(arguments: 15...PanelLimits.members.upperBound)
+  func `the fields of the longest debate fit into a record`(count: Int) throws {
     var request = Make.request()
     request.options = ConsultationOptions()
     request.procedure.rule = .synthesize
@@ -118,7 +118,9 @@ struct AdaptiveTests {
     }
     #expect(state.steps.count == Int(request.procedure.rounds) + 4)
     #expect(state.encoded.count <= PanelLimits.recordBytesMax)
-    #expect(state.drafts.allSatisfy { $0.fields.count == fieldCount })
+    if let documentedVotes = [15: 64, 16: 57, 20: 37, 31: 8][count] {
+      #expect(state.drafts.allSatisfy { $0.fields.count == 1 + documentedVotes })
+    }
     #expect(try Consultation(decoding: state.encoded).drafts == state.drafts)
   }
 

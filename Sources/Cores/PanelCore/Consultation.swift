@@ -170,11 +170,11 @@ package struct Consultation: Hashable, Sendable {
     steps[steps.count - 1].contributions[index] = recorded(contribution)
   }
 
-  /// Returns a contribution as the record keeps it. That of a large panel has room for few fields.
+  /// Returns a contribution as the record keeps it: a large panel has room for fewer fields.
   package func recorded(_ contribution: Contribution) -> Contribution {
-    guard panel.members.count > FieldVote.smallPanelMembersMax else { return contribution }
     var shortened = contribution
-    let byteCount = FieldVote.largePanelFieldsMax * Contribution.fieldHashBytes
+    let byteCount =
+      FieldVote.fieldsMax(memberCount: panel.members.count) * Contribution.fieldHashBytes
     shortened.fieldBytes = contribution.fieldBytes.map { Array($0.prefix(byteCount)) }
     return shortened
   }

@@ -3,10 +3,12 @@
 enum FieldVote {
   typealias Draft = (fields: [[UInt8]], weight: UInt32)
 
-  /// The largest panel whose record has room for all fields of its drafts.
-  static let smallPanelMembersMax = 15
-  /// The number of fields that a larger panel votes on, including the set of tools.
-  static let largePanelFieldsMax = 9
+  /// Returns the number of fields that a record has room for in each draft, including the set of
+  /// tools. The members share the record, and each needs room for the rest of its contributions.
+  static func fieldsMax(memberCount: Int) -> Int {
+    let (fieldsPerRecord, overheadPerMember) = (1_620, 43)
+    return fieldsPerRecord / memberCount - overheadPerMember
+  }
 
   /// Returns the positions of the drafts that have every value which more than half of the weight
   /// has. A value is ignored if no remaining draft has it, so some draft always remains. `nil` is a
