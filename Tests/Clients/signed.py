@@ -30,6 +30,7 @@ from swarmoracle import Inconclusive, Model, SwarmOracle, SwarmOracleError, Veri
 from swarmoracle._signing import receipts, wire
 from swarmoracle._signing.closed_fields import closed_fields
 from swarmoracle._signing.proofs import FAULTS
+from swarmoracle._signing.truths import truth_keys
 
 ROOT = Path(__file__).resolve().parents[2]
 QUESTION = "Which is the capital of Australia?"
@@ -49,6 +50,13 @@ class Vectors(unittest.TestCase):
     def test_the_sdk_reproduces_every_envelope_that_a_client_makes(self):
         for name in "signatures.json", "signatures-v9.json":
             self.check(json.loads((ROOT / "Tests/Vectors" / name).read_bytes()))
+
+    def test_a_truth_takes_the_key_of_a_draft_that_states_it(self):
+        for case in json.loads((ROOT / "Tests/Vectors/truth-keys.json").read_bytes()):
+            for truth in case["matching"]:
+                self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"])[0], case["key"], truth)
+            for truth in case["others"]:
+                self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"]), [truth])
 
     def test_the_sdk_spells_closed_fields_as_the_node_does(self):
         for case in json.loads((ROOT / "Tests/Vectors/closed-fields.json").read_bytes()):
@@ -446,6 +454,11 @@ class Manual(unittest.TestCase):
             request = urllib.request.Request(f"{panel['baseUrl']}/chat/completions", json.dumps(chat).encode(), headers)
             with urllib.request.urlopen(request) as reply:
                 self.assertIn("reject", json.load(reply)["choices"][0]["message"]["content"], rule)
+        nodes = [address.partition("/v1/")[0] for address in panel["nodes"]]
+        with SwarmOracle(nodes, signing_key=Path(panel["keyFile"]).with_name("asker.key")) as asker:
+            result = asker.consultations.create(chat=REVIEW_CHAT, wait_milliseconds=30_000)
+            truth = json.dumps(json.loads(result.answer.content), indent=2)
+            self.assertIs(asker.consultations.resolve(result.id, value=truth).correct, True)
 
     def test_a_large_panel_votes_on_a_checklist_and_its_receipt_verifies(self):
         names, items = [f"model-{member}" for member in range(16)], [f"item{item:02}" for item in range(70)]

@@ -1,3 +1,4 @@
+import Foundation
 import JSONText
 import Primitives
 import Records
@@ -9,18 +10,37 @@ struct TextRulesTests {
   private static let schema: JSONValue = ["properties": ["verdict": ["enum": ["yes", "no"]]]]
   private static let data: JSONValue = ["urgent": .bool(true), "verdict": "no"]
 
-  private func closedFields(of draft: JSONValue, rules: JSONValue) throws -> JSONValue? {
+  private var sdkRules: any TextRules {
     let genesis = SwarmGenesis(
       cluster: ClusterID(digest: .zero), name: "signed",
       nonce: SwarmGenesis.nonce(admin: AgentID(high: 0, low: 1)),
       protocolVersion: ProtocolVersion.latest, validators: [NodeID(key: .zero)],
       followsHosts: false)
+    return AgentSigner(AgentKey(genesis, token: "token", seed: .zero)).rules
+  }
+
+  private func closedFields(of draft: JSONValue, rules: JSONValue) throws -> JSONValue? {
     let prompt: JSONValue = [
       "response_format": ["json_schema": ["schema": Self.schema]],
       "tools": [["function": ["name": "review", "parameters": Self.schema]]], "swarm": rules,
     ]
-    let signer = AgentSigner(AgentKey(genesis, token: "token", seed: .zero))
-    return try signer.rules.draft(of: draft, for: prompt).1["closedFields"]
+    return try sdkRules.draft(of: draft, for: prompt).1["closedFields"]
+  }
+
+  @Test func `a truth takes the key of a draft that states it`() throws {
+    let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+    let file = try Data(contentsOf: tests.appending(path: "Vectors/truth-keys.json"))
+    for vector in try #require(JSONValue.parse(Array(file)).array) {
+      let prompt = try #require(vector["prompt"])
+      let drafts = try #require(vector["drafts"]?.array)
+      for truth in try #require(vector["matching"]?.array).compactMap(\.string) {
+        #expect(
+          try sdkRules.key(ofTruth: truth, for: prompt, among: drafts) == vector["key"]?.string)
+      }
+      for truth in try #require(vector["others"]?.array).compactMap(\.string) {
+        #expect(try sdkRules.key(ofTruth: truth, for: prompt, among: drafts) == truth)
+      }
+    }
   }
 
   @Test func `output and tool calls have closed fields if the asker wants them`() throws {

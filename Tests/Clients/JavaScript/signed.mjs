@@ -13,6 +13,7 @@ import { before, describe, test } from "node:test";
 import { promisify } from "node:util";
 import { closedFields } from "../../../Sources/Clients/JavaScript/signing/closed-fields.js";
 import { signerOf, utf8 } from "../../../Sources/Clients/JavaScript/signing/crypto.js";
+import { truthKeys } from "../../../Sources/Clients/JavaScript/signing/truths.js";
 import { envelope, subjectId, taskContext } from "../../../Sources/Clients/JavaScript/signing/wire.js";
 import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
 
@@ -83,6 +84,14 @@ const changeStatement = (reply) => changeView(reply).replaceAll(utf8("Australia"
 
 test("envelopes match the vectors", async () => {
   for (const file of ["signatures.json", "signatures-v9.json"]) await checkVectors(file);
+});
+
+test("a truth takes the key of a draft that states it", () => {
+  const vectors = JSON.parse(readFileSync(new URL("../../Vectors/truth-keys.json", import.meta.url)));
+  for (const { prompt, drafts, key, matching, others } of vectors) {
+    for (const truth of matching) assert.equal(truthKeys(truth, prompt, drafts)[0], key, truth);
+    for (const truth of others) assert.deepEqual(truthKeys(truth, prompt, drafts), [truth]);
+  }
 });
 
 test("closed fields match the vectors", () => {

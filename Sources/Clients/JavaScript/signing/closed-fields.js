@@ -105,6 +105,34 @@ class ClosedFields {
   }
 }
 
+/** Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults.
+ * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
+export function decision(data, schema, pointers) {
+  const part = partOf(data, schema, pointers);
+  if (part.whole && Object.keys(part.data).length > 0) return part.data;
+  const whole = part.whole ?? part;
+  return withoutExplanations(whole.data, whole.closed);
+}
+
+/** @param {any} data @param {any} closed @returns {any} */
+function withoutExplanations(data, closed) {
+  if (Array.isArray(data)) return data.map((item, index) => withoutExplanations(item, closed?.[index]));
+  if (!isObject(data)) return data;
+  const names = Object.keys(data).filter((name) => member(closed, name) !== undefined || !isExplanation(name, data));
+  // If there are only explanations, they are what was asked for.
+  if (names.length === 0) return data;
+  return Object.fromEntries(names.map((name) => [name, withoutExplanations(data[name], member(closed, name))]));
+}
+
+/** @param {string} name @param {Fields} fields */
+function isExplanation(name, fields) {
+  const value = fields[name];
+  const isText = value === null || [value].flat().every((item) => typeof item === "string");
+  const isShort = typeof value === "string" && value.trim().split(/\s+/).length < 3;
+  const isLabel = words(name).length > 1 && words(name).at(-1) === "reason" && isShort;
+  return isWorkedSteps(name, fields) || (isExplanatory(name) && isText && !isLabel);
+}
+
 /** @param {any} given @param {any} schema @param {string[]} pointers @returns {Part} */
 function partOf(given, schema, pointers) {
   const root = isObject(schema) ? schema : {};

@@ -33,12 +33,21 @@ struct VerbatimRules: TextRules {
     return (kind, text.merging(["closedFields": fields.isEmpty ? nil : .strings(fields)]))
   }
 
-  private func closedFields(of draft: JSONValue, for prompt: JSONValue) -> [String] {
-    let pointers = prompt["swarm"]?["compare"]?.array?.compactMap(\.string) ?? []
+  func pointers(of prompt: JSONValue) -> [String] {
+    prompt["swarm"]?["compare"]?.array?.compactMap(\.string) ?? []
+  }
+
+  /// Returns the schema of a call's arguments.
+  func parameters(of call: JSONValue, in prompt: JSONValue) -> JSONValue? {
+    let functions = (prompt["tools"]?.array ?? []).compactMap { $0["function"] }
+    return functions.first { $0["name"] == call["name"] }?["parameters"]
+  }
+
+  func closedFields(of draft: JSONValue, for prompt: JSONValue) -> [String] {
+    let pointers = pointers(of: prompt)
     if let calls = draft["toolCalls"]?.array {
-      let functions = (prompt["tools"]?.array ?? []).compactMap { $0["function"] }
-      return SchemaCheck.closedFields(ofCalls: calls, at: pointers) { call in
-        SchemaCheck(functions.first { $0["name"] == call["name"] }?["parameters"])
+      return SchemaCheck.closedFields(ofCalls: calls, at: pointers) {
+        SchemaCheck(parameters(of: $0, in: prompt))
       }
     }
     guard let format = prompt.nonNull("response_format"),
@@ -70,10 +79,5 @@ struct VerbatimRules: TextRules {
     }
     guard let content else { throw APIRefusal(invalid: "content is required in a draft") }
     return (.prose, ["content": content])
-  }
-
-  /// Members may normalize their answers, so the truth takes the key of a draft that states it.
-  func key(ofTruth truth: String, for _: JSONValue, among drafts: [JSONValue]) -> String {
-    drafts.first { $0["value"]?.string == truth }?["comparedAs"]?.string ?? truth
   }
 }

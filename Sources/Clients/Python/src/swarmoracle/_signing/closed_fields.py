@@ -43,6 +43,33 @@ def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
     return fields.all()
 
 
+def decision(data: Any, schema: Any, pointers: list[str]) -> Any:
+    """Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults."""
+    part = _part(data, schema, pointers)
+    if part.whole and part.data:
+        return part.data
+    whole = part.whole or part
+    return _without_explanations(whole.data, whole.closed)
+
+
+def _without_explanations(data: Any, closed: Any) -> Any:
+    if isinstance(data, list):
+        return [*map(_without_explanations, data, closed or [None] * len(data))]
+    if not isinstance(data, dict):
+        return data
+    closed = closed or {}
+    names = [name for name in data if name in closed or not _is_explanation(name, data)]
+    # If there are only explanations, they are what was asked for.
+    return {name: _without_explanations(data[name], closed.get(name)) for name in names} or data
+
+
+def _is_explanation(name: str, fields: Fields) -> bool:
+    value, words = fields[name], _words(name)
+    is_text = value is None or all(isinstance(item, str) for item in (value if isinstance(value, list) else [value]))
+    is_label = len(words) > 1 and words[-1] == "reason" and isinstance(value, str) and len(value.split()) < 3
+    return _is_worked_steps(name, fields) or (_is_explanatory(name) and is_text and not is_label)
+
+
 class _Part(NamedTuple):
     """A value, and its enums and booleans in their places, or None if it has none."""
 
