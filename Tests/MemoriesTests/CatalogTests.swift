@@ -170,6 +170,27 @@ struct CatalogTests {
     #expect(!last.isApproximate && last.searched == 20_100)
   }
 
+  @Test func `a hash collision in the postings adds no unrelated memory to a recall`() throws {
+    let node = try EngineNode()
+    var writer = MemoryWriter()
+    let words = { (number: Int64) in "a\(number) b\(number)" }
+    try writer.remember((1...20_000).map(words), at: node)
+    _ = try node.engine.recall(words(1), in: space)
+    try node.reopen()
+    // Among 40,000 distinct words, about 47 pairs share a 24-bit code.
+    let file = try SQLiteFile(path: node.directory + "/texts.db").open(.writer)
+    let collision = """
+      WITH code(id, value) AS (
+        SELECT id, substr(terms, 2, 3) FROM entry UNION SELECT id, substr(terms, 6, 3) FROM entry)
+      SELECT min(id) FROM code WHERE value NOT NULL GROUP BY value HAVING count(*) > 1 LIMIT 1
+      """
+    let entry = try #require(try file.integer(collision))
+    node.engine.beginRound()
+    let response = try runQuery(node, .recall(words(entry), nil))
+    #expect(response.isApproximate)
+    #expect(response.hits.map(\.memory) == [memory(Int(entry))])
+  }
+
   @Test(arguments: 0..<3 as Range<UInt64>)
   func `postings cover exactly the stored texts`(seed: UInt64) throws {
     let node = try EngineNode()

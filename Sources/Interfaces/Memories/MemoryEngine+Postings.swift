@@ -83,7 +83,8 @@ extension MemoryEngine {
     }
     // Every entry that passes a selective filter is ranked, even if it matches only semantically.
     if entries?.count ?? .max >= MemoryEngine.examinedMax {
-      guard let topEntries = try candidates(among: rankedIDs, query) else { return nil }
+      guard let topEntries = try candidates(among: rankedIDs, containing: Set(terms), query)
+      else { return nil }
       entries =
         try topEntries
         + topEntries.flatMap { query.filter.ignoresNeighbours ? [] : try neighbours($0) }
@@ -130,10 +131,11 @@ extension MemoryEngine {
     return (scores.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.map(\.key), statistics)
   }
 
-  /// Returns the first entries that pass the query's filter, including duplicates.
-  private func candidates(among rankedIDs: [Int64], _ query: SpaceQuery) throws
-    -> [CatalogEntry]?
-  {
+  /// Returns the first entries that contain one of the terms and pass the query's filter, including
+  /// duplicates. A ranked entry may contain only a term whose hash code collides with one of them.
+  private func candidates(
+    among rankedIDs: [Int64], containing terms: Set<UInt64>, _ query: SpaceQuery
+  ) throws -> [CatalogEntry]? {
     let predicate = query.filter.predicate
     let time = query.atMilliseconds
     var matches: [CatalogEntry] = []
@@ -141,7 +143,10 @@ extension MemoryEngine {
     for id in rankedIDs.prefix(MemoryEngine.examinedMax)
     where contents.count < MemoryEngine.candidates.upperBound {
       guard let entry = try catalog.readyEntry(id, in: query.space),
-        let attributes = try record(of: entry)?.attributes, !attributes.hasExpired(at: time),
+        let record = try record(of: entry), record.text.terms.contains(where: terms.contains)
+      else { continue }
+      let attributes = record.attributes
+      guard !attributes.hasExpired(at: time),
         query.filter.ignoresValidity || attributes.isValid(at: time),
         predicate(attributes, entry.labels.position.time)
       else { continue }
