@@ -189,7 +189,8 @@ class LocalCluster:
             raise ValueError(f"a partition needs two or more disjoint, non-empty groups, not {sides}")
         with self._lock.get():
             if self._groups:
-                self.run("cluster", "heal")
+                # Nodes that were apart and now share a side must find each other again.
+                self.heal()
             self._groups = "/".join(",".join(map(str, side)) for side in sides)
             self.run("cluster", "partition", self._groups, "--wait")
 
