@@ -144,6 +144,15 @@ struct PanelComparisonTests {
       try declare(#"[{"id":"B","ok":false},{"id":"A","ok":true}]"#).json["correct"] == .bool(true))
   }
 
+  @Test func `a truth may leave the arguments of a call empty`() throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls("[{}]")
+    panel.replyAll(path, call, call, call)
+    let truth: JSONValue = ["value": #"{"name":"f","arguments":""}"#]
+    let reply = panel.fixture.send(.put, path + "/truth", truth.compactText)
+    #expect(reply.json["correct"] == .bool(true))
+  }
+
   @Test(arguments: [("steps", 3), ("workSteps", 3), ("next_steps", 2)])
   func `only the steps that lead to an answer are ignored`(name: String, agreeing: Int) throws {
     let path = try ask(schema: "{}")

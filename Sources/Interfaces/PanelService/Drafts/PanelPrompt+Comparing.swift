@@ -164,7 +164,10 @@ extension PanelPrompt {
       guard callableTools.contains(where: { $0["name"] == item["name"] }) else {
         throw APIProblem(field: "value", rule: "choice", "calls a tool that is not offered")
       }
-      let arguments = item["arguments"]?.string.flatMap(JSONValue.init(parsing:))
+      // Some servers leave the arguments of a tool without parameters empty.
+      let arguments = item["arguments"]?.string.flatMap {
+        $0.isEmpty ? [:] : JSONValue(parsing: $0)
+      }
       return item.merging(["arguments": arguments ?? item["arguments"]])
     }
   }
