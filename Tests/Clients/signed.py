@@ -51,12 +51,12 @@ class Vectors(unittest.TestCase):
         for name in "signatures.json", "signatures-v9.json":
             self.check(json.loads((ROOT / "Tests/Vectors" / name).read_bytes()))
 
-    def test_a_truth_takes_the_key_of_a_draft_that_states_it(self):
+    def test_a_truth_takes_the_keys_of_the_drafts_that_state_it(self):
         for case in json.loads((ROOT / "Tests/Vectors/truth-keys.json").read_bytes()):
             for truth in case["matching"]:
-                self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"])[0], case["key"], truth)
+                self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"]), case["keys"], truth)
             for truth in case["others"]:
-                self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"]), [truth])
+                self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"]), [], truth)
 
     def test_the_sdk_spells_closed_fields_as_the_node_does(self):
         for case in json.loads((ROOT / "Tests/Vectors/closed-fields.json").read_bytes()):
@@ -355,6 +355,29 @@ class Panels(Case):
             agent.consultations.contribute(consultation, 0, content=json.dumps(draft))
         result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
         self.assertEqual((json.loads(result.answer.content), result.conclusive), (drafts[2], True))
+
+    def test_a_truth_grades_every_spelling_of_it_as_right(self):
+        members = [agent.agents.me().id for agent in self.agents]
+        self.asker.panels.put("swarm", members=members)
+        drafts = '{"verdict":"approve","risk":"low"}', '{"risk": "low", "verdict": "approve"}', REVIEWS[2]
+        truth = '{ "verdict": "approve", "risk": "low" }'
+        for resolve in (
+            lambda consultation: self.asker.consultations.resolve(consultation, value=truth),
+            lambda consultation: self.command("asker", "panel", "resolve", consultation, truth),
+        ):
+            consultation = self.asker.consultations.create(chat=REVIEW_CHAT).id
+            for agent, draft in zip(self.agents, drafts, strict=True):
+                self.task(agent, consultation, 0)
+                agent.consultations.contribute(consultation, 0, content=draft)
+            for agent in self.agents:
+                self.task(agent, consultation, 1)
+                agent.consultations.contribute(consultation, 1, scores={"A": 5, "B": 5})
+            self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+            resolve(consultation)
+            result = self.asker.consultations.get(consultation).raw
+            grades = {member["name"]: member["correct"] for member in result["members"]}
+            self.assertEqual(grades, {"agent-1": True, "agent-2": True, "agent-3": False})
+            self.assertIs(result["correct"], True)
 
     def test_opposite_parallel_calls_are_no_majority(self):
         self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])

@@ -27,18 +27,18 @@ struct TextRulesTests {
     return try sdkRules.draft(of: draft, for: prompt).1["closedFields"]
   }
 
-  @Test func `a truth takes the key of a draft that states it`() throws {
+  @Test func `a truth takes the keys of the drafts that state it`() throws {
     let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
     let file = try Data(contentsOf: tests.appending(path: "Vectors/truth-keys.json"))
     for vector in try #require(JSONValue.parse(Array(file)).array) {
       let prompt = try #require(vector["prompt"])
       let drafts = try #require(vector["drafts"]?.array)
       for truth in try #require(vector["matching"]?.array).compactMap(\.string) {
-        #expect(
-          try sdkRules.key(ofTruth: truth, for: prompt, among: drafts) == vector["key"]?.string)
+        let keys = try sdkRules.keys(ofTruth: truth, for: prompt, among: drafts)
+        #expect(.strings(keys) == vector["keys"], "\(truth)")
       }
       for truth in try #require(vector["others"]?.array).compactMap(\.string) {
-        #expect(try sdkRules.key(ofTruth: truth, for: prompt, among: drafts) == truth)
+        #expect(try sdkRules.keys(ofTruth: truth, for: prompt, among: drafts) == [], "\(truth)")
       }
     }
   }

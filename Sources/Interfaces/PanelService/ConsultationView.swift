@@ -114,7 +114,7 @@ package struct ConsultationView: DescribedObject, Listed {
   /// Whether a member's first draft is an alias of the ground truth, as far as its texts show.
   private func gaveAlias(_ member: AgentID) -> Bool {
     guard let truth = consultation.resolution, let draft = consultation.steps[0][member],
-      let key = texts[draft.text]?["comparedAs"]
+      let text = texts[draft.text], let key = text["comparedAs"] ?? text["content"]
     else { return false }
     return texts[truth.text]?["aliases"]?.array?.contains(key) ?? false
   }

@@ -86,11 +86,11 @@ test("envelopes match the vectors", async () => {
   for (const file of ["signatures.json", "signatures-v9.json"]) await checkVectors(file);
 });
 
-test("a truth takes the key of a draft that states it", () => {
+test("a truth takes the keys of the drafts that state it", () => {
   const vectors = JSON.parse(readFileSync(new URL("../../Vectors/truth-keys.json", import.meta.url)));
-  for (const { prompt, drafts, key, matching, others } of vectors) {
-    for (const truth of matching) assert.equal(truthKeys(truth, prompt, drafts)[0], key, truth);
-    for (const truth of others) assert.deepEqual(truthKeys(truth, prompt, drafts), [truth]);
+  for (const { prompt, drafts, keys, matching, others } of vectors) {
+    for (const truth of matching) assert.deepEqual(truthKeys(truth, prompt, drafts), keys, truth);
+    for (const truth of others) assert.deepEqual(truthKeys(truth, prompt, drafts), [], truth);
   }
 });
 
@@ -344,6 +344,20 @@ function panelTests() {
     await Promise.all(members.map((member) => member.consultations.contribute(id, 1, { scores: { A: 5, B: 5 } })));
     const { answer, conclusive } = await asker.consultations.get(id, { waitMilliseconds: 30_000 });
     assert.deepEqual([answer.toolCalls[0].arguments, conclusive], [{ verdict: "reject", risk: 1 }, true]);
+  });
+
+  test("a truth grades every spelling of it as right", async () => {
+    await asker.panels.put("spellings", members.map(({ id }) => id));
+    const schema = { properties: { verdict: { enum: ["approve", "reject"] } } };
+    const format = { type: "json_schema", json_schema: { name: "review", schema } };
+    const chat = { messages: [{ role: "user", content: "Review the change." }], response_format: format };
+    const { id } = await asker.consultations.create({ chat, panel: "spellings", waitMilliseconds: 0 });
+    const drafts = ['{"verdict":"approve"}', '{"verdict": "approve"}', '{"verdict":"reject"}'];
+    await Promise.all(members.map(({ consultations }, n) => consultations.contribute(id, 0, { content: drafts[n] })));
+    await Promise.all(members.map(({ consultations }) => consultations.contribute(id, 1, { scores: { A: 5, B: 5 } })));
+    await asker.consultations.get(id, { waitMilliseconds: 30_000 });
+    const result = await asker.consultations.resolve(id, "approve");
+    assert.deepEqual([result.correct, result.members.filter(({ correct }) => correct).length], [true, 2]);
   });
 
   test("only new settings need the operations of version 8", async () => {

@@ -10,7 +10,7 @@ import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./rec
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, scalar, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { parsedExactly, truthKeys } from "./truths.js";
+import { acceptedKeys, parsedExactly } from "./truths.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
 export { useErrorClass } from "./error.js";
@@ -365,16 +365,13 @@ export class SignedCall extends Reads {
     const { prompt, texts } = await this.failingOver(() => this.transcript(id));
     if (!prompt) throw new SwarmOracleError("question-closed", "the consultation's texts cannot be read");
     const slot = `truth-${uuid(id)}`;
-    const request = parsedExactly(prompt.text);
-    const drafts = Object.values(texts).map(({ text }) => parsedExactly(text));
     const values = [prose(this.#body, "value", 0, 1_000), ...(this.#body.aliases ?? [])];
-    const needsWinner = values.length > 1 || truthKeys(values[0], request, drafts).length > 1;
-    const [, name] = needsWinner ? await this.failingOver(() => this.verdict("consultation", id)) : [{}, ""];
-    const winner = texts[name] ? parsedExactly(texts[name].text) : {};
-    const accepted = values.map((value) => ({ value, comparedAs: truthKeys(value, request, [winner, ...drafts])[0] }));
-    // The record keeps one truth. It is the winner's answer if that is right.
-    const main = accepted.find(({ comparedAs }) => comparedAs === (winner.comparedAs ?? winner.content)) ?? accepted[0];
-    const aliases = accepted.filter((answer) => answer !== main).map(({ comparedAs }) => comparedAs);
+    const [, name] = await this.failingOver(() => this.verdict("consultation", id));
+    const winner = texts[name] ? [texts[name]] : [];
+    const drafts = [...winner, ...Object.values(texts)].map(({ text }) => parsedExactly(text));
+    const [[comparedAs, value], ...others] = acceptedKeys(values, parsedExactly(prompt.text), drafts);
+    const main = { value, comparedAs };
+    const aliases = others.map(([key]) => key);
     const fields = {
       tag: aliases.length > 0 ? 95 : 41, id, agent: this.key.id, value: keyed(prompt, main.comparedAs), witness: "",
       aliases: aliases.map((alias) => keyed(prompt, alias)).join(""),

@@ -12,6 +12,7 @@ export function byBytes(left, right) {
 
 /** @param {any} value @returns {string} */
 export function sortedJSON(value) {
+  if (typeof value === "bigint") return String(value);
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
   if (Array.isArray(value)) return `[${value.map(sortedJSON)}]`;
   const names = Object.keys(value).sort(byBytes);

@@ -170,7 +170,7 @@ function labelOf(values) {
 function identifyingValues({ data, closed, whole }) {
   if (!isObject(data)) return [];
   const names = Object.keys(data).filter((name) => member(closed, name) === undefined && !isExplanatory(name));
-  const own = names.map((name) => data[name]).filter((value) => typeof value === "string" || Number.isInteger(value));
+  const own = names.map((name) => data[name]).filter((value) => typeof value === "string" || isInteger(value));
   return whole && own.length === 0 ? identifyingValues(whole) : own;
 }
 
@@ -315,7 +315,7 @@ function isAllowed(value, rule) {
 function typesOf(value) {
   if (value === null) return ["null"];
   if (Array.isArray(value)) return ["array"];
-  return Number.isInteger(value) ? ["integer", "number"] : [typeof value];
+  return isInteger(value) ? ["integer", "number"] : [typeof value];
 }
 
 /** @param {Fields} schema @param {Fields} root */
@@ -356,4 +356,9 @@ function member(value, name) {
 /** @param {any} value */
 function isObject(value) {
   return typeof value === "object" && value !== null && !Array.isArray(value);
+}
+
+/** @param {any} value */
+function isInteger(value) {
+  return typeof value === "bigint" || Number.isInteger(value);
 }

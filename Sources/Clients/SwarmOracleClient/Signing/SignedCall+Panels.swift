@@ -165,12 +165,20 @@ extension SignedCall {
     let drafts = ([record.winner].compactMap(\.self) + record.drafts).compactMap {
       texts[$0.text]?.json
     }
-    let accepted = try ([body.prose("value")] + body.texts("aliases")).map {
-      (value: $0, key: try signer.rules.key(ofTruth: $0, for: prompt.json, among: drafts))
+    let isWinner = { prompt.value(of: $0) == record.winner?.value }
+    var accepted: [(value: String, key: String)] = []
+    var spellings: [String] = []
+    for value in [body.prose("value")] + body.texts("aliases") {
+      let keys = try signer.rules.keys(ofTruth: value, for: prompt.json, among: drafts)
+      accepted.append((value, keys.first(where: isWinner) ?? keys.first ?? value))
+      // Only a swarm that votes on fields is known to accept aliases.
+      if PrivateText.allowsFieldVote(prompt.json) { spellings += keys }
     }
     // The record keeps one truth. It is the winner's answer if that is right.
-    let main = accepted.first { prompt.value(of: $0.key) == record.winner?.value } ?? accepted[0]
-    let aliases = accepted.map(\.key).filter { $0 != main.key }
+    let main = accepted.first { isWinner($0.key) } ?? accepted[0]
+    var seen: Set = [main.key]
+    let otherKeys = (accepted.map(\.key) + spellings).filter { seen.insert($0).inserted }
+    let aliases = Array(otherKeys.prefix(OperationLimits.aliases.upperBound))
     let text = text(
       .present([
         "value": .string(main.value), "comparedAs": .string(main.key),

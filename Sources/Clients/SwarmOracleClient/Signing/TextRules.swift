@@ -10,13 +10,17 @@ package protocol TextRules: Sendable {
   func prompt(of request: JSONValue) throws -> JSONValue
   /// Returns a draft's kind and text.
   func draft(of request: JSONValue, for prompt: JSONValue) throws -> (Contribution.Kind, JSONValue)
-  /// Returns the form in which a ground truth is compared.
-  func key(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws -> String
+  /// Returns the keys that a ground truth makes right; none if it is compared as it is given. The
+  /// winner is the first of the drafts.
+  func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws
+    -> [String]
 }
 
 /// The rules of the SDKs, which compare answers as they are given, after their enums and booleans.
-struct VerbatimRules: TextRules {
-  func prompt(of request: JSONValue) -> JSONValue {
+package struct VerbatimRules: TextRules {
+  package init() {}
+
+  package func prompt(of request: JSONValue) -> JSONValue {
     (request.nonNull("chat") ?? [
       "messages": [["role": "user", "content": request["text"] ?? .null]]
     ])
@@ -26,8 +30,9 @@ struct VerbatimRules: TextRules {
     ])
   }
 
-  func draft(of request: JSONValue, for prompt: JSONValue) throws -> (Contribution.Kind, JSONValue)
-  {
+  package func draft(of request: JSONValue, for prompt: JSONValue) throws -> (
+    Contribution.Kind, JSONValue
+  ) {
     let (kind, text) = try verbatimDraft(of: request)
     let fields = PrivateText.allowsFieldVote(prompt) ? closedFields(of: text, for: prompt) : []
     return (kind, text.merging(["closedFields": fields.isEmpty ? nil : .strings(fields)]))
@@ -56,7 +61,7 @@ struct VerbatimRules: TextRules {
     return SchemaCheck(format["json_schema"]?["schema"]).closedFields(in: data, at: pointers)
   }
 
-  private func verbatimDraft(of request: JSONValue) throws -> (Contribution.Kind, JSONValue) {
+  func verbatimDraft(of request: JSONValue) throws -> (Contribution.Kind, JSONValue) {
     let content = request.nonNull("content")
     let value = request.prose("value")
     if let calls = request.nonNull("toolCalls"), calls != [] {

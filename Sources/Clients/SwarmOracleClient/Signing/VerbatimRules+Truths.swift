@@ -1,30 +1,88 @@
 internal import JSONSchema
-internal import JSONText
+package import JSONText
+internal import Operations
+internal import PanelCore
 
-/// The key of a ground truth. Members may normalize their answers, so it is that of a draft that
-/// states the truth.
+/// The keys of a ground truth. Members may normalize their answers, so they are those of the drafts
+/// that state it.
 extension VerbatimRules {
-  func key(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) -> String {
-    let draft =
-      drafts.first { $0["value"]?.string == truth }
-      ?? drafts.first { $0["content"]?.string == truth || hasDecision($0, truth, prompt) }
-    return draft?["comparedAs"]?.string ?? draft?["content"]?.string ?? truth
+  package func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue])
+    -> [String]
+  {
+    let drafts = drafts.filter { $0["content"]?.string != nil || !calls(of: $0).isEmpty }
+    guard let stating = draft(stating: truth, prompt, among: drafts) else { return [] }
+    let expected = compared(stating, prompt)
+    var seen: Set<String> = []
+    return drafts.filter { compared($0, prompt) == expected }.map(key(of:))
+      .filter { seen.insert($0).inserted }
   }
 
-  /// Whether a truth is JSON that equals a draft's output or tool calls in all compared fields.
+  /// Whether these rules have given a draft its key.
+  package func isVerbatim(_ draft: JSONValue) -> Bool {
+    let verbatim = try? verbatimDraft(of: draft).1
+    return verbatim.map(key(of:)) == key(of: draft)
+  }
+
+  private func key(of draft: JSONValue) -> String {
+    (draft["comparedAs"] ?? draft["content"])?.string ?? ""
+  }
+
+  private func draft(stating truth: String, _ prompt: JSONValue, among drafts: [JSONValue])
+    -> JSONValue?
+  {
+    if RequestKind(ofPrompt: prompt) == .tools, let data = JSONValue(parsing: truth) {
+      if data["tool_calls"] ?? data == [] {
+        return drafts.prefix(1).first { calls(of: $0).isEmpty }
+      }
+      if let calls = calls(in: data) {
+        let expected = compared(["toolCalls": .array(calls)], prompt)
+        return drafts.first { compared($0, prompt) == expected }
+      }
+    }
+    return drafts.first { $0["value"]?.string == truth }
+      ?? drafts.first { $0["content"]?.string == truth || hasDecision($0, truth, prompt) }
+  }
+
+  /// Returns what makes two drafts the same answer.
+  private func compared(_ draft: JSONValue, _ prompt: JSONValue) -> [String] {
+    let calls = calls(of: draft)
+    guard calls.isEmpty else { return ["calls"] + decisions(of: calls, prompt) }
+    guard let output = output(of: draft, prompt) else { return ["key", key(of: draft)] }
+    return ["output", decision(in: output, outputSchema(of: prompt), prompt).compactText]
+  }
+
+  /// Whether a truth is a draft's output or arguments, or the value of their only compared field.
   private func hasDecision(_ draft: JSONValue, _ truth: String, _ prompt: JSONValue) -> Bool {
-    guard let data = JSONValue(parsing: truth), data.object != nil || data.array != nil else {
-      return false
+    let calls = calls(of: draft)
+    guard calls.count <= 1, let output = calls.first?["arguments"] ?? output(of: draft, prompt)
+    else { return false }
+    let schema = calls.isEmpty ? outputSchema(of: prompt) : parameters(of: calls[0], in: prompt)
+    let decided = decision(in: output, schema, prompt)
+    let data = JSONValue(parsing: truth) ?? .string(truth)
+    guard data.object == nil, let fields = decided.object else {
+      return isData(data) && decision(in: data, schema, prompt) == decided
     }
-    if let calls = draft["toolCalls"].flatMap(calls) {
-      let stated = self.calls(in: data) ?? [calls[0].merging(["arguments": data])]
-      return decisions(of: stated, prompt) == decisions(of: calls, prompt)
-    }
-    guard let output = draft["content"]?.string.flatMap(JSONValue.init(parsing:)) else {
-      return false
-    }
-    let schema = prompt["response_format"]?["json_schema"]?["schema"]
-    return decision(in: data, schema, prompt) == decision(in: output, schema, prompt)
+    guard fields.count == 1 else { return false }
+    let value = fields[0].value
+    if value.bool != nil { return value.compactText == truth.lowercased() }
+    return value.string == truth || value == data.normalized
+  }
+
+  /// Returns the JSON object or list in a draft's text. A typed answer is compared as a whole.
+  private func output(of draft: JSONValue, _ prompt: JSONValue) -> JSONValue? {
+    guard RequestKind(ofPrompt: prompt) != .typed else { return nil }
+    return ["content", "value"].compactMap { draft[$0]?.string.flatMap(JSONValue.init(parsing:)) }
+      .first(where: isData)
+  }
+
+  private func isData(_ value: JSONValue) -> Bool { value.object != nil || value.array != nil }
+
+  private func outputSchema(of prompt: JSONValue) -> JSONValue? {
+    prompt["response_format"]?["json_schema"]?["schema"]
+  }
+
+  private func calls(of draft: JSONValue) -> [JSONValue] {
+    draft["toolCalls"].flatMap(calls(in:)) ?? []
   }
 
   private func decision(in data: JSONValue, _ schema: JSONValue?, _ prompt: JSONValue) -> JSONValue
@@ -52,9 +110,9 @@ extension VerbatimRules {
     let calls = items.compactMap { item -> JSONValue? in
       let call = item["function"] ?? item
       guard let name = call["name"], let arguments = call["arguments"] else { return nil }
-      return [
-        "name": name, "arguments": arguments.string.flatMap(JSONValue.init(parsing:)) ?? arguments,
-      ]
+      // Some servers leave the arguments of a tool without parameters empty.
+      let parsed = arguments == "" ? [:] : arguments.string.flatMap(JSONValue.init(parsing:))
+      return ["name": name, "arguments": parsed ?? arguments]
     }
     return !calls.isEmpty && calls.count == items.count ? calls : nil
   }

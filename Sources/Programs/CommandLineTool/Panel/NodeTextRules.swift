@@ -15,9 +15,15 @@ struct NodeTextRules: TextRules {
     try refusing { try Normalizer.draft(of: request, for: prompt) }
   }
 
-  func key(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws -> String
+  func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws
+    -> [String]
   {
-    try refusing { try Normalizer.key(ofTruth: truth, for: prompt, beside: drafts.first ?? [:]) }
+    let key = try refusing {
+      try Normalizer.key(ofTruth: truth, for: prompt, beside: drafts.first ?? [:])
+    }
+    // Members that sign through an SDK do not normalize their drafts.
+    let sdk = VerbatimRules()
+    return [key] + sdk.keys(ofTruth: truth, for: prompt, among: drafts.filter(sdk.isVerbatim))
   }
 
   private func refusing<Value>(_ body: () throws -> Value) throws -> Value {

@@ -22,7 +22,7 @@ from .reads import Reads, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, keyed, prose
 from .testimony import Testimony
-from .truths import truth_keys
+from .truths import accepted_keys
 from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, subject_id
 
 CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
@@ -322,16 +322,11 @@ class SignedCall(Reads):
             raise SwarmOracleError.of("question-closed", "the consultation's texts cannot be read")
         values, slot = [prose(self.body, "value", 0, 1_000), *self.body.get("aliases", [])], f"truth-{subject}"
         drafts = [json.loads(text["text"]) for text in texts.values()]
-        request = json.loads(prompt["text"])
-        winner: Fields = {}
-        if len(values) > 1 or len(truth_keys(values[0], request, drafts)) > 1:
-            _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
-            winner = json.loads(texts[name]["text"]) if name in texts else {}
-        keys = {value: truth_keys(value, request, [winner, *drafts])[0] for value in values}
-        # The record keeps one truth. It is the winner's answer if that is right.
-        values.sort(key=lambda value: keys[value] != winner.get("comparedAs", winner.get("content")))
-        compared, *aliases = (keys[value] for value in values)
-        text = {"value": values[0], "comparedAs": compared} | ({"aliases": aliases} if aliases else {})
+        _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
+        winner = [json.loads(texts[name]["text"])] if name in texts else []
+        accepted = accepted_keys(values, json.loads(prompt["text"]), winner + drafts)
+        compared, *aliases = accepted
+        text = {"value": accepted[compared], "comparedAs": compared} | ({"aliases": aliases} if aliases else {})
         fields = self._private(text, slot) | {"aliases": "".join(keyed(prompt, alias) for alias in aliases)}
         fields |= {"tag": 95 if aliases else 41, "id": subject.hex, "agent": self.key.id, "witness": ""}
         fields["value"] = keyed(prompt, compared)
