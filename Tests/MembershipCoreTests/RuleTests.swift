@@ -155,17 +155,14 @@ struct Harness {
   @Test func `a ping carries the sender's wall-clock time`() {
     var harness = Harness(peers: 3)
     let start: UInt64 = 1_700_000_000_000
-    // After the clock steps back 30 seconds, sequence numbers that may still be acked are not
-    // reused. After it steps back an hour, they are.
-    for clock in [start, start - 30_000, start - 3_600_000] {
+    for clock in [start, start - 1_000, start - 30_000, start - 3_600_000] {
       harness.clockMilliseconds = clock
       harness.effects.removeAll()
       harness.waitAnsweringPings(milliseconds: 2_000)
       let reported = harness.effects.sends.compactMap {
         $0.message.clockMilliseconds(over: $0.channel)
       }
-      let first = clock == start - 30_000 ? start : clock
-      #expect(!reported.isEmpty && reported.allSatisfy { (first...first + 100).contains($0) })
+      #expect(!reported.isEmpty && reported.allSatisfy { (clock...clock + 100).contains($0) })
     }
     let counted = MembershipMessage(
       incarnation: 1, load: 0, body: .ping(sequence: 7, target: Harness.local, incarnation: 0),

@@ -15,17 +15,17 @@ extension MembershipMessage {
 }
 
 extension Membership {
-  /// The time within which an ack may still arrive.
-  private static let ackWindowMilliseconds: UInt64 = 60_000
+  /// How far sequence numbers may lead the clock, as they do in a burst of pings.
+  private static let sequenceLeadMax: UInt64 = 500
 
-  /// Returns a ping's sequence number: the local clock, or the next unused number if the clock
-  /// would repeat one that may still be acked.
+  /// Returns a ping's sequence number: the local clock, or the next unused number.
   mutating func allocateSequence() -> UInt64 {
-    let isClockFarBehind = clockMilliseconds + Membership.ackWindowMilliseconds < nextSequence
-    let canRewind = isClockFarBehind && clockMilliseconds > 0
-    if clockMilliseconds > nextSequence || canRewind {
-      nextSequence = clockMilliseconds
-    }
+    // Peers would otherwise count a corrected clock as wrong until it had caught up again.
+    let hasSteppedBack =
+      clockMilliseconds > 0 && clockMilliseconds + Membership.sequenceLeadMax < nextSequence
+    // Their numbers will be used again, and a new ack would give a false round-trip time.
+    if hasSteppedBack { overduePings.removeAll() }
+    if clockMilliseconds > nextSequence || hasSteppedBack { nextSequence = clockMilliseconds }
     defer { nextSequence += 1 }
     return nextSequence
   }
