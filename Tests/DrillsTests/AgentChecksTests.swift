@@ -75,10 +75,12 @@ private let second: UInt64 = 1_000_000_000
       node: node)
   }
 
-  private func splits(quorumAt seconds: UInt64 = 5, until end: UInt64 = 30) -> [NetworkSplit] {
+  private func splits(
+    quorumAt seconds: UInt64 = 5, until end: UInt64 = 30, doRolesChange: Bool = false
+  ) -> [NetworkSplit] {
     NetworkSplit.all(
       in: [before, split], until: end * second, nodeCount: 5,
-      attempts: [write(.quorum, at: seconds, node: 3)])
+      attempts: [write(.quorum, at: seconds, node: 3)], doRolesChange: { _ in doRolesChange })
   }
 
   @Test func `a write at the minority is stranded once the rule has had time to act`() throws {
@@ -93,6 +95,11 @@ private let second: UInt64 = 1_000_000_000
   @Test func `a short split, or one without a quorum, demands nothing`() {
     #expect(splits(until: 10).isEmpty)
     #expect(splits(quorumAt: 1).isEmpty)
+  }
+
+  @Test func `after a change of roles, only a late write proves a quorum`() {
+    #expect(splits(quorumAt: 5, doRolesChange: true).isEmpty)
+    #expect(splits(quorumAt: 12, doRolesChange: true).map(\.cutOff) == [[0, 1]])
   }
 
   @Test mutating func `a link that works in one direction joins the sides`() {

@@ -23,9 +23,11 @@ package struct NetworkSplit: Equatable, Sendable {
   /// Returns the splits that last long enough for the rule to act. The last phase ends at `end`.
   ///
   /// A side has a quorum if it has acknowledged one of `attempts` at that level during the phase,
-  /// which holds whatever the nodes' roles are.
+  /// which holds whatever the nodes' roles are. If the roles change during the phase, an early
+  /// attempt proves nothing, since the change may have ended the quorum.
   package static func all(
-    in phases: [FaultPhase], until end: UInt64, nodeCount: Int, attempts: [WriteAttempt]
+    in phases: [FaultPhase], until end: UInt64, nodeCount: Int, attempts: [WriteAttempt],
+    doRolesChange: (Range<UInt64>) -> Bool
   ) -> [NetworkSplit] {
     let spans = Array(zip(phases, phases.dropFirst().map(\.start) + [end]))
     return spans.compactMap { phase, end in
@@ -39,7 +41,8 @@ package struct NetworkSplit: Equatable, Sendable {
         + (areAllResponsive ? 0 : slowSurveyPause)
       guard settledAt < end, phase.impaired.isEmpty else { return nil }
       let running = Set(0..<nodeCount).subtracting(phase.stopped)
-      let witness = attempts.last { $0.tier == .quorum && $0.isAcknowledged(in: phase.start..<end) }
+      let provenFrom = doRolesChange(phase.start..<end) ? settledAt : phase.start
+      let witness = attempts.last { $0.tier == .quorum && $0.isAcknowledged(in: provenFrom..<end) }
       guard let node = witness?.node, let sides = sides(of: running, phase.blocked),
         let majority = sides.first(where: { $0.contains(node) }), majority != running
       else { return nil }

@@ -36,7 +36,8 @@ struct ScenarioChecker {
       at: members, lastDataLoss: injector.dataLosses.values.max() ?? 0, context.signals)
     verdict.expectations += try clients.expectations(at: members, dataLosses: injector.dataLosses)
     if scenario.expectsProgress {
-      verdict.expectations += clients.failoverExpectations(in: injector.phases, until: end)
+      verdict.expectations += clients.failoverExpectations(
+        in: injector.phases, until: end, roles: roles)
     }
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
