@@ -47,6 +47,32 @@ struct CatalogTests {
     #expect(try node.engine.store.text(of: memory(1)) == nil)
   }
 
+  @Test(arguments: [2, 160, 500])
+  func `a memory keeps no mention of links from purged memories`(sourceCount: Int) throws {
+    var (writer, node) = (MemoryWriter(), try EngineNode())
+    try writer.remember((0...sourceCount).map { "note \($0)" }, at: node)
+    let (target, sources) = (memory(1), (2...sourceCount + 1).map(memory))
+    let links = sources.map {
+      MemoryOperation.link(
+        MemoryLink(
+          agent: MemoryWriter.ann, space: space, source: $0, target: target, relation: "causes",
+          uplift: SignedFraction(0), confidenceMillionths: 0, reason: nil))
+    }
+    try node.apply(writer.write(links).map { (operation: $0.0, stamp: $0.1) })
+    #expect(try list(node).count == sourceCount + 1)
+    let mentions = try node.engine.store.catalog.mentions(of: target)
+    #expect(mentions.count == sourceCount)
+
+    try node.purge(Array(sources.dropLast()), in: space)
+    var rounds = 0
+    repeat {
+      node.engine.beginRound()
+      rounds += 1
+    } while try node.engine.workInBackground().hasMore
+    #expect(try node.engine.store.catalog.mentions(of: target) == mentions.suffix(1))
+    #expect(rounds < 60, "the sweep ends after one whole pass")
+  }
+
   @Test func `a replica responds alone only if it has every text`() throws {
     var writer = MemoryWriter()
     let (first, second) = (try EngineNode(1, of: 2), try EngineNode(2, of: 2))

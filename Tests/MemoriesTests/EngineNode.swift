@@ -86,6 +86,16 @@ final class EngineNode {
     try reopen()
   }
 
+  /// Replaces the facts of memories with tombstones, as retention does.
+  func purge(_ memories: [MemoryID], in space: SpaceID) throws {
+    for memory in memories {
+      try rows.cached("DELETE FROM memory_fact WHERE memory = ?").run([.bytes(memory.bytes)])
+      try rows.cached("INSERT INTO expired_memory VALUES (?, ?, ?)")
+        .run(MemoryTombstone(memory, in: space).storedRow.values)
+    }
+    try engine.catchUp()
+  }
+
   /// Applies operations to the tables, as lanes do.
   func apply(_ facts: [(operation: MemoryOperation, stamp: OperationStamp)]) throws {
     for fact in facts {

@@ -37,6 +37,13 @@ package final class CatalogWriter {
     try run("INSERT OR IGNORE INTO mention VALUES (?, ?)", [.bytes(memory.bytes), .integer(row)])
   }
 
+  /// Deletes a mention whose fact retention has removed.
+  package func remove(_ mention: MemoryCatalog.Mention) throws(SQLiteError) {
+    try run(
+      "DELETE FROM mention WHERE memory = ? AND row = ?",
+      [.bytes(mention.memory), .integer(mention.row)])
+  }
+
   /// Marks the entries of cards as stale, and adds the missing ones.
   package func mark(_ memories: [MemoryID], in space: SpaceID, owner: AgentID?) throws(SQLiteError)
   {

@@ -18,6 +18,13 @@ package import Records
 /// | `mention` | the facts that refer to a memory without being keyed by it |
 /// | `cataloged` | a space's number of entries that are not superseded, and its owner |
 package struct MemoryCatalog {
+  /// A row of the table `mention`.
+  package struct Mention {
+    let memory: [UInt8]
+    /// The row of the fact.
+    package let row: Int64
+  }
+
   /// The label of the latest entry of each session.
   package static let sessionHeads: Int64 = 1
   /// The label of every ready entry.
@@ -120,6 +127,14 @@ package struct MemoryCatalog {
   package func mentions(of memory: MemoryID) throws(SQLiteError) -> [Int64] {
     try store.texts.rows("SELECT row FROM mention WHERE memory = ?", [.bytes(memory.bytes)])
       .map { $0[0].number }
+  }
+
+  /// Up to `limit` mentions after `last`, in key order.
+  package func mentions(after last: Mention?, limit: Int) throws(SQLiteError) -> [Mention] {
+    try store.texts.rows(
+      "SELECT memory, row FROM mention WHERE (memory, row) > (?, ?) ORDER BY memory, row LIMIT ?",
+      [.bytes(last?.memory ?? []), .integer(last?.row ?? 0), .integer(Int64(limit))]
+    ).map { Mention(memory: $0[0].blob, row: $0[1].number) }
   }
 
   // MARK: Entries

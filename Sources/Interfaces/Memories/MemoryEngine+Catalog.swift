@@ -28,6 +28,7 @@ struct IndexingState {
   /// The rows of the last applied and the last visible tombstone.
   var tombstoneRow: Int64 = 0
   var lastTombstoneRow: Int64 = 0
+  var mentionSweep = MentionSweep()
   /// The units spent in this round, by space; the key `nil` is for facts. `nil` before the first
   /// round, when work is unlimited.
   var unitsSpent: [SpaceID?: Int]?
@@ -93,7 +94,8 @@ extension MemoryEngine {
       }
       isCurrent = true
       try loadNextIndex()
-      return (true, !indexing.pendingLoads.isEmpty)
+      try sweepMentions()
+      return (true, !indexing.pendingLoads.isEmpty || indexing.mentionSweep.hasWork)
     } catch MemoryEngineFault.indexing {
       return (isCurrent, true)
     }
@@ -175,6 +177,7 @@ extension MemoryEngine {
         through: ScanCheckpoint(row: last.row, fingerprint: last.tombstone.memory.bytes))
       replication.abandon(gone.map(\.memory))
       indexing.tombstoneRow = last.row
+      indexing.mentionSweep.add(tombstones: batch.count)
       indexing.spend(batch.count, .load, for: nil)
     }
   }
