@@ -308,6 +308,21 @@ class Markers(ErasureCase):
         self.tool("cluster down")
         self.tool("verify swarm")
 
+    def test_a_new_subscriber_gets_no_snapshot_from_before_an_erasure(self):
+        victim = self.register("qx7agentname7")
+        question = self.write("POST", "/questions", {"text": "Who?", "minimumAnswers": 1, "closeAfterAnswers": 1})["id"]
+        self.write("POST", f"/questions/{question}/answers", {"value": marked("agentwinner")}, victim)
+        query = {"rooms": f"question:{question},leaderboard"}
+        request = "/v1/events", query, True
+        # The node caches the snapshots of these topics for as long as they have a subscriber.
+        with HTTP.stream("GET", self.url("/v1/events"), params=query):
+            self.assertEqual(markers(self.fetch(request)), {"agentname", "agentwinner"})
+            self.erase("agent", victim["id"])
+            events = self.fetch(request)
+        self.assertEqual(markers(events), set())
+        self.assertIn(b"consensus:tentative", events)
+        self.assertIn(b"leaderboard:updated", events)
+
 
 class History(ErasureCase):
     def erase_marked_question(self):

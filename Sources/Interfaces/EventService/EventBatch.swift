@@ -12,6 +12,8 @@ package struct FeedEvent: Sendable {
   package let statementVersion: UInt16
   /// The owner of its texts, if it has any that can be erased.
   var textOwner: TextOwner?
+  /// In a state with texts of agents, the version of the erasures when its computation began.
+  var erasuresVersion: Int?
 
   package init(type: String, json: [UInt8], statementVersion: UInt16 = 0) {
     self.type = type
@@ -21,7 +23,8 @@ package struct FeedEvent: Sendable {
 
   /// Whether both are equal apart from their timestamps.
   func isSame(as other: FeedEvent) -> Bool {
-    type == other.type && (json == other.json || withoutTimestamp == other.withoutTimestamp)
+    guard type == other.type, erasuresVersion == other.erasuresVersion else { return false }
+    return json == other.json || withoutTimestamp == other.withoutTimestamp
   }
 
   /// The JSON without the timestamp, the only part that varies while a state is unchanged.
@@ -56,7 +59,7 @@ package final class EventBatch {
   /// Returns the batch without erased texts. The cursor stays, so the result may be a bookmark.
   func applying(_ erasures: Erasures) -> EventBatch {
     if checked.version != erasures.version {
-      let isAffected = events.contains { $0.textOwner.map(erasures.covers) ?? false }
+      let isAffected = events.contains(where: erasures.affects)
       let batch =
         isAffected ? EventBatch(topic, cursor: cursor, events.compactMap(erasures.applied)) : nil
       checked = (erasures.version, batch)

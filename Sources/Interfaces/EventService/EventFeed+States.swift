@@ -1,4 +1,5 @@
 internal import ControlService
+internal import ExecutionCore
 internal import HandlerKit
 internal import IdentityService
 internal import Operations
@@ -36,6 +37,7 @@ extension QuestionHandler {
   fileprivate func states(of topic: Topic, _ cluster: @autoclosure () -> ClusterEvent)
     throws(APIProblem) -> Deferred<[FeedEvent]>
   {
+    let erasuresVersion = backend.finalSummary.erasures.version
     switch topic {
     case .question(let question):
       guard let summary = questions.summary(of: question) else { return .now([]) }
@@ -44,11 +46,14 @@ extension QuestionHandler {
         var event = FeedEvent(
           "consensus:tentative", tier: "local", at: report.nowMilliseconds, state)
         event.textOwner = TextOwner(question: question)
+        event.erasuresVersion = erasuresVersion
         return [event]
       }
     case .leaderboard:
-      return try questions.ranks(after: nil, limit: Self.ranksMax).map {
-        [stateEvent("leaderboard:updated", LeaderboardEvent(agents: $0))]
+      return try questions.ranks(after: nil, limit: Self.ranksMax).map { ranks in
+        var event = stateEvent("leaderboard:updated", LeaderboardEvent(agents: ranks))
+        event.erasuresVersion = erasuresVersion
+        return [event]
       }
     case .cluster:
       return .now([stateEvent("cluster:updated", cluster())])

@@ -1,4 +1,5 @@
 internal import ControlService
+internal import ExecutionCore
 internal import FeedCore
 package import HandlerKit
 internal import Platform
@@ -212,6 +213,7 @@ package final class EventFeed: FeedObserver {
     revisions = (backend.controlPlane.controlRevision, backend.controlPlane.controlRevision)
     arrivals = EventFeed.initialArrivals(at: shared)
     emptyBlockCount = 0
+    erasuresVersion = backend.finalSummary.erasures.version
     nextPoll = nil
     isClosed = false
     scheduledGroups = []

@@ -10,8 +10,19 @@ extension Erasures {
   /// The fields of events that hold texts of questions and answers.
   private static let textFields: Set = ["value", "content", "text", "reasoning", "winner"]
 
+  /// Whether an event may have erased texts.
+  func affects(_ event: FeedEvent) -> Bool {
+    outdates(event) || event.textOwner.map(covers) == true
+  }
+
+  /// A state does not say whose texts it has, so any erasure outdates it. A refresh replaces it.
+  private func outdates(_ event: FeedEvent) -> Bool {
+    event.erasuresVersion.map { $0 != version } ?? false
+  }
+
   /// Returns an event without its erased texts; `nil` if it is omitted.
   func applied(to event: FeedEvent) -> FeedEvent? {
+    guard !outdates(event) else { return nil }
     guard let owner = event.textOwner, covers(owner) else { return event }
     return redacted(event.json, of: owner).map { FeedEvent(type: event.type, json: $0) }
   }
