@@ -21,6 +21,19 @@ struct CatalogTests {
     try runQuery(node, .page(beyond: nil, count: 1_000, isAscending: true)).hits.map(\.memory)
   }
 
+  private func link(
+    _ pairs: [(source: MemoryID, target: MemoryID)], at node: EngineNode,
+    by writer: inout MemoryWriter
+  ) throws {
+    let links = pairs.map {
+      MemoryOperation.link(
+        MemoryLink(
+          agent: MemoryWriter.ann, space: space, source: $0.source, target: $0.target,
+          relation: "causes", uplift: SignedFraction(0), confidenceMillionths: 0, reason: nil))
+    }
+    try node.apply(writer.write(links).map { (operation: $0.0, stamp: $0.1) })
+  }
+
   /// Retries a request as the engine's thread does, and returns the number of rounds.
   private func rounds(_ node: EngineNode, _ request: () throws -> Void) throws -> Int {
     for round in 1... {
@@ -52,13 +65,7 @@ struct CatalogTests {
     var (writer, node) = (MemoryWriter(), try EngineNode())
     try writer.remember((0...sourceCount).map { "note \($0)" }, at: node)
     let (target, sources) = (memory(1), (2...sourceCount + 1).map(memory))
-    let links = sources.map {
-      MemoryOperation.link(
-        MemoryLink(
-          agent: MemoryWriter.ann, space: space, source: $0, target: target, relation: "causes",
-          uplift: SignedFraction(0), confidenceMillionths: 0, reason: nil))
-    }
-    try node.apply(writer.write(links).map { (operation: $0.0, stamp: $0.1) })
+    try link(sources.map { ($0, target) }, at: node, by: &writer)
     #expect(try list(node).count == sourceCount + 1)
     let mentions = try node.engine.store.catalog.mentions(of: target)
     #expect(mentions.count == sourceCount)
@@ -71,6 +78,30 @@ struct CatalogTests {
     } while try node.engine.workInBackground().hasMore
     #expect(try node.engine.store.catalog.mentions(of: target) == mentions.suffix(1))
     #expect(rounds < 60, "the sweep ends after one whole pass")
+  }
+
+  @Test func `one purged memory takes all its links with it`() throws {
+    var (writer, node) = (MemoryWriter(), try EngineNode())
+    try writer.remember((0...600).map { "note \($0)" }, at: node)
+    try link((2...601).map { (memory(1), memory($0)) }, at: node, by: &writer)
+    #expect(try list(node).count == 601)
+    #expect(try node.engine.store.catalog.mentions(after: nil, limit: 1_000).count == 600)
+    try node.purge([memory(1)], in: space)
+    repeat { node.engine.beginRound() } while try node.engine.workInBackground().hasMore
+    #expect(try node.engine.store.catalog.mentions(after: nil, limit: 1_000).isEmpty)
+  }
+
+  @Test func `a rebuilt catalog has no mention of a purged memory`() throws {
+    var (writer, node) = (MemoryWriter(), try EngineNode())
+    try writer.remember(["tea", "milk", "sugar"], at: node)
+    try link([(memory(1), memory(2)), (memory(1), memory(3))], at: node, by: &writer)
+    try node.purge([memory(3)], in: space)
+    for _ in 0..<2 {
+      #expect(try list(node) == [memory(1), memory(2)])
+      #expect(try node.engine.store.catalog.mentions(of: memory(2)).count == 1)
+      #expect(try node.engine.store.catalog.mentions(of: memory(3)).isEmpty)
+      try node.renumberFacts()
+    }
   }
 
   @Test func `a replica responds alone only if it has every text`() throws {

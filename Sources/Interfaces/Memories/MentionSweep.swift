@@ -4,7 +4,7 @@ internal import MemoryStorage
 /// The progress of the search for mentions whose facts are purged. Every read of the mentioned
 /// memory would look them up, and a tombstone does not say which memories its facts referred to.
 struct MentionSweep {
-  /// This exceeds the mentions that a memory usually leaves, so that the sweep keeps up.
+  /// Only valid mentions count, so that the sweep keeps up however many a memory leaves.
   private static let checksPerTombstone = 64
 
   fileprivate var last: MemoryCatalog.Mention?
@@ -19,9 +19,11 @@ struct MentionSweep {
     isFinalPass = last == nil
   }
 
-  fileprivate mutating func advance(past mentions: [MemoryCatalog.Mention], isAtEnd: Bool) {
+  fileprivate mutating func advance(
+    past mentions: [MemoryCatalog.Mention], validCount: Int, isAtEnd: Bool
+  ) {
     last = isAtEnd ? nil : mentions.last
-    pendingChecks = isAtEnd && isFinalPass ? 0 : max(0, pendingChecks - mentions.count)
+    pendingChecks = isAtEnd && isFinalPass ? 0 : max(0, pendingChecks - validCount)
     if isAtEnd { isFinalPass = true }
   }
 }
@@ -38,7 +40,8 @@ extension MemoryEngine {
         for mention in dangling { try writer.remove(mention) }
       }
     }
-    indexing.mentionSweep.advance(past: mentions, isAtEnd: mentions.count < limit)
+    indexing.mentionSweep.advance(
+      past: mentions, validCount: mentions.count - dangling.count, isAtEnd: mentions.count < limit)
     indexing.spend(mentions.count, .fact, for: nil)
   }
 }
