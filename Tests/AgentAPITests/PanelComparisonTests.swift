@@ -144,6 +144,24 @@ struct PanelComparisonTests {
       try declare(#"[{"id":"B","ok":false},{"id":"A","ok":true}]"#).json["correct"] == .bool(true))
   }
 
+  @Test(arguments: [
+    ["call", "call", "Hi."], ["Hello.", "Hi.", "call"], ["call", "call", "call"],
+  ])
+  func `the truth that no tool is called makes every draft without a call right`(replies: [String])
+    throws
+  {
+    let path = try ask(schema: "{}", asTool: true)
+    let drafts = try replies.map { $0 == "call" ? try Self.calls("[{}]") : JSONValue.string($0) }
+    panel.replyAll(path, drafts[0], drafts[1], drafts[2])
+    if Set(replies).count == replies.count {
+      let ballot: JSONValue = ["scores": ["A": .number(5), "B": .number(5)]]
+      panel.replyAll(path, step: 1, ballot, ballot, ballot)
+    }
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"[]"}"#)
+    let rightCount = view["members"]?.array?.count { $0["correct"] == .bool(true) }
+    #expect(rightCount == replies.count { $0 != "call" })
+  }
+
   @Test func `a truth may leave the arguments of a call empty`() throws {
     let path = try ask(schema: "{}", asTool: true)
     let call = try Self.calls("[{}]")

@@ -356,6 +356,25 @@ class Panels(Case):
         result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
         self.assertEqual((json.loads(result.answer.content), result.conclusive), (drafts[2], True))
 
+    def test_a_truth_may_be_no_call_or_the_value_of_the_only_argument(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+        tool = {"type": "function", "function": {"name": "book"}}
+        chat = {"messages": [{"role": "user", "content": "Where to?"}], "tools": [tool]}
+        call = {"tool_calls": [{"name": "book", "arguments": {"city": "Oslo"}}]}
+        for resolve in (
+            lambda consultation, truth: self.asker.consultations.resolve(consultation, value=truth),
+            lambda consultation, truth: self.command("asker", "panel", "resolve", consultation, truth),
+        ):
+            for truth, grades in ("[]", [False, False, True]), ("Oslo", [True, True, False]):
+                consultation = self.asker.consultations.create(chat=chat).id
+                for agent, draft in reversed(list(zip(self.agents, (call, call, {"content": "Hi."}), strict=True))):
+                    self.task(agent, consultation, 0)
+                    agent.consultations.contribute(consultation, 0, **draft)
+                self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+                resolve(consultation, truth)
+                members = self.asker.consultations.get(consultation).raw["members"]
+                self.assertEqual([member["correct"] for member in sorted(members, key=lambda m: m["name"])], grades)
+
     def test_a_truth_grades_every_spelling_of_it_as_right(self):
         members = [agent.agents.me().id for agent in self.agents]
         self.asker.panels.put("swarm", members=members)

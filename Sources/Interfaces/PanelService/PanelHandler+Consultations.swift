@@ -40,6 +40,8 @@ private struct TruthRequest: Request {
   var value = ""
   var aliases: [String]?
 
+  var answers: [String] { [value] + (aliases ?? []) }
+
   static var title: String? { "ConsultationTruth" }
   static let fields: [Field<TruthRequest>] = [
     Field(
@@ -270,18 +272,23 @@ extension PanelHandler {
         throw APIProblem(.questionClosed, "the consultation failed, so it has no answer to judge")
       }
       let id = consultation.request.id
-      let drafts = consultation.winner == nil ? consultation.drafts : consultation.winningDrafts
+      var drafts = consultation.winner == nil ? consultation.drafts : consultation.winningDrafts
+      if request.answers.contains(where: PanelPrompt.namesNoCall) {
+        drafts += consultation.contributions.filter { $0.kind.isDraft && !drafts.contains($0) }
+      }
       return try require(
         [consultation.request.prompt] + drafts.map(\.text), of: consultation, allowsErased: true
       ).then {
         texts throws(APIProblem) in
         let prompt = PanelPrompt(json: texts[0].json)
         let accepted = try acceptedAnswers(
-          of: request, to: prompt, beside: texts.dropFirst().first?.json ?? [:])
+          of: request, to: prompt, among: texts.dropFirst().map(\.json))
         // The record keeps one truth. It is the winner's answer if that is right.
         let isWinner = { texts[0].value(of: $0) == consultation.winner?.value }
         let main = accepted.first { isWinner($0.key) } ?? accepted[0]
-        let aliases = accepted.map(\.key).filter { $0 != main.key }
+        var seen: Set = [main.key]
+        let otherKeys = accepted.map(\.key).filter { seen.insert($0).inserted }
+        let aliases = Array(otherKeys.prefix(OperationLimits.aliases.upperBound))
         let json = JSONValue.present([
           "value": .string(main.shown), "comparedAs": .string(main.key),
           "aliases": aliases.isEmpty ? nil : .strings(aliases),
@@ -312,14 +319,17 @@ extension PanelHandler {
   }
 
   private func acceptedAnswers(
-    of request: TruthRequest, to prompt: PanelPrompt, beside draft: JSONValue
+    of request: TruthRequest, to prompt: PanelPrompt, among drafts: [JSONValue]
   ) throws(APIProblem) -> [(shown: String, key: String)] {
     if request.aliases != nil {
       try backend.requireVersion(PanelComparison.protocolVersion, "a truth can have aliases")
     }
-    return try ([request.value] + (request.aliases ?? [])).map { answer throws(APIProblem) in
-      try (prompt.read(value: answer).shown, prompt.key(ofTruth: answer, beside: draft))
+    var accepted: [(shown: String, key: String)] = []
+    for answer in request.answers {
+      let shown = try prompt.read(value: answer).shown
+      accepted += try prompt.keys(ofTruth: answer, among: drafts).map { (shown, $0) }
     }
+    return accepted
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {

@@ -36,6 +36,10 @@ export function acceptedKeys(truths, prompt, drafts) {
  * @param {string} truth @param {Fields} prompt @param {Fields[]} texts @returns {string[]} */
 export function truthKeys(truth, prompt, texts) {
   const drafts = texts.filter((text) => typeof text.content === "string" || callsIn(text.toolCalls));
+  const namesNoCall = ["[]", '{"tool_calls":[]}'].includes(sortedJSON(parsedExactly(truth)));
+  if (namesNoCall && requestKind(prompt) === requestKinds.tools) {
+    return [...new Set(drafts.filter((draft) => !callsIn(draft.toolCalls)).map(keyOf))];
+  }
   const stating = statingDraft(truth, prompt, drafts);
   if (!stating) return [];
   const expected = compared(stating, prompt);
@@ -66,11 +70,7 @@ function keyOf(draft) {
 /** @param {string} truth @param {Fields} prompt @param {Fields[]} drafts */
 function statingDraft(truth, prompt, drafts) {
   const data = parsedExactly(truth);
-  const offersTools = requestKind(prompt) === requestKinds.tools;
-  if (offersTools && ["[]", '{"tool_calls":[]}'].includes(sortedJSON(data))) {
-    return drafts.slice(0, 1).find((draft) => !callsIn(draft.toolCalls));
-  }
-  const toolCalls = offersTools && callsIn(data);
+  const toolCalls = requestKind(prompt) === requestKinds.tools && callsIn(data);
   if (toolCalls) return drafts.find((draft) => compared(draft, prompt) === compared({ toolCalls }, prompt));
   const named = drafts.find((draft) => draft.value === truth);
   return named ?? drafts.find((draft) => draft.content === truth || hasDecision(draft, truth, prompt));

@@ -10,11 +10,21 @@ extension VerbatimRules {
     -> [String]
   {
     let drafts = drafts.filter { $0["content"]?.string != nil || !calls(of: $0).isEmpty }
+    var seen: Set<String> = []
+    return rightDrafts(truth, prompt, among: drafts).map(key(of:))
+      .filter { seen.insert($0).inserted }
+  }
+
+  private func rightDrafts(_ truth: String, _ prompt: JSONValue, among drafts: [JSONValue])
+    -> [JSONValue]
+  {
+    let data = JSONValue(parsing: truth)
+    if RequestKind(ofPrompt: prompt) == .tools, (data?["tool_calls"] ?? data) == [] {
+      return drafts.filter { calls(of: $0).isEmpty }
+    }
     guard let stating = draft(stating: truth, prompt, among: drafts) else { return [] }
     let expected = compared(stating, prompt)
-    var seen: Set<String> = []
-    return drafts.filter { compared($0, prompt) == expected }.map(key(of:))
-      .filter { seen.insert($0).inserted }
+    return drafts.filter { compared($0, prompt) == expected }
   }
 
   /// Whether these rules have given a draft its key.
@@ -30,14 +40,11 @@ extension VerbatimRules {
   private func draft(stating truth: String, _ prompt: JSONValue, among drafts: [JSONValue])
     -> JSONValue?
   {
-    if RequestKind(ofPrompt: prompt) == .tools, let data = JSONValue(parsing: truth) {
-      if data["tool_calls"] ?? data == [] {
-        return drafts.prefix(1).first { calls(of: $0).isEmpty }
-      }
-      if let calls = calls(in: data) {
-        let expected = compared(["toolCalls": .array(calls)], prompt)
-        return drafts.first { compared($0, prompt) == expected }
-      }
+    if RequestKind(ofPrompt: prompt) == .tools,
+      let calls = JSONValue(parsing: truth).flatMap(calls(in:))
+    {
+      let expected = compared(["toolCalls": .array(calls)], prompt)
+      return drafts.first { compared($0, prompt) == expected }
     }
     return drafts.first { $0["value"]?.string == truth }
       ?? drafts.first { $0["content"]?.string == truth || hasDecision($0, truth, prompt) }

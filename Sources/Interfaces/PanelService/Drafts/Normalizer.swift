@@ -18,11 +18,11 @@ package enum Normalizer {
       for: latestRules(for: prompt))
   }
 
-  /// Returns the key of a ground truth, given the winning draft.
-  package static func key(ofTruth truth: String, for prompt: JSONValue, beside draft: JSONValue)
-    throws(APIProblem) -> String
+  /// Returns the keys that a ground truth makes right, given the drafts with the winner first.
+  package static func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue])
+    throws(APIProblem) -> [String]
   {
-    try latestRules(for: prompt).key(ofTruth: truth, beside: draft)
+    try latestRules(for: prompt).keys(ofTruth: truth, among: drafts)
   }
 
   /// Refuses a ground truth that calls a tool which the prompt does not offer.

@@ -120,9 +120,27 @@ extension PanelPrompt {
     )
   }
 
+  /// Whether a ground truth is the empty list of tool calls.
+  static func namesNoCall(_ truth: String) -> Bool {
+    let parsed = JSONValue(parsing: truth)
+    return (parsed?["tool_calls"] ?? parsed) == []
+  }
+
+  /// Returns the keys that a ground truth makes right, given the drafts with the winner first.
+  func keys(ofTruth truth: String, among drafts: [JSONValue]) throws(APIProblem) -> [String] {
+    guard comparesDecisions, form == nil, !callableTools.isEmpty, Self.namesNoCall(truth) else {
+      return [try key(ofTruth: truth, beside: drafts.first ?? [:])]
+    }
+    let keys = drafts.filter { $0["toolCalls"]?.array?.first == nil }.compactMap {
+      ($0["comparedAs"] ?? $0["content"])?.string
+    }
+    // The others become aliases, which earlier protocol versions lack.
+    return votesOnClosedFields && !keys.isEmpty ? keys : [keys.first ?? ""]
+  }
+
   /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
   /// of its tool call, or the value of its only decision field.
-  func key(ofTruth truth: String, beside draft: JSONValue) throws(APIProblem) -> String {
+  private func key(ofTruth truth: String, beside draft: JSONValue) throws(APIProblem) -> String {
     guard comparesDecisions, form == nil else {
       return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
@@ -132,10 +150,6 @@ extension PanelPrompt {
       try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
       return key(ofCalls: calls)
     }
-    if !callableTools.isEmpty, (parsed?["tool_calls"] ?? parsed) == [] {
-      // No tool was to be called, which makes a winner without a call right.
-      return call == nil ? (draft["comparedAs"] ?? draft["content"])?.string ?? "" : ""
-    }
     if let call, parsed?.object != nil {
       return key(ofCalls: [call.merging(["arguments": parsed])])
     }
@@ -143,7 +157,10 @@ extension PanelPrompt {
     guard parsed?.object == nil, call != nil || draft["fields"] != nil else {
       return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
-    guard let fields = draft["fields"]?.object, fields.count == 1,
+    // A draft that an SDK has signed does not list its fields.
+    let onlyCall = draft["toolCalls"]?.array?.count == 1 ? call : nil
+    let compared = draft["fields"] ?? onlyCall.map { self.decision(inCall: $0) }
+    guard let fields = compared?.object, fields.count == 1,
       let value = Self.value(truth, like: fields[0].value)
     else {
       throw APIProblem(

@@ -18,12 +18,10 @@ struct NodeTextRules: TextRules {
   func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue]) throws
     -> [String]
   {
-    let key = try refusing {
-      try Normalizer.key(ofTruth: truth, for: prompt, beside: drafts.first ?? [:])
-    }
+    let keys = try refusing { try Normalizer.keys(ofTruth: truth, for: prompt, among: drafts) }
     // Members that sign through an SDK do not normalize their drafts.
     let sdk = VerbatimRules()
-    return [key] + sdk.keys(ofTruth: truth, for: prompt, among: drafts.filter(sdk.isVerbatim))
+    return keys + sdk.keys(ofTruth: truth, for: prompt, among: drafts.filter(sdk.isVerbatim))
   }
 
   private func refusing<Value>(_ body: () throws -> Value) throws -> Value {

@@ -31,6 +31,8 @@ def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields]) -> di
 def truth_keys(truth: str, prompt: Fields, texts: list[Fields]) -> list[str]:
     """Returns the distinct keys of the drafts that state a truth, in their order."""
     drafts = [text for text in texts if isinstance(text.get("content"), str) or _calls(text.get("toolCalls"))]
+    if request_kind(prompt) == TOOLS and _parsed(truth) in ([], {"tool_calls": []}):
+        return list(dict.fromkeys(_key(draft) for draft in drafts if not _calls(draft.get("toolCalls"))))
     if not (stating := _stating_drafts(truth, prompt, drafts)):
         return []
     compared = _compared(stating[0], prompt)
@@ -43,8 +45,6 @@ def _key(draft: Fields) -> str:
 
 def _stating_drafts(truth: str, prompt: Fields, drafts: list[Fields]) -> list[Fields]:
     data = _parsed(truth)
-    if request_kind(prompt) == TOOLS and data in ([], {"tool_calls": []}):
-        return [draft for draft in drafts[:1] if not draft.get("toolCalls")]
     if request_kind(prompt) == TOOLS and (calls := _calls(data)):
         return [draft for draft in drafts if _compared(draft, prompt) == _compared({"toolCalls": calls}, prompt)]
     named = [draft for draft in drafts if draft.get("value") == truth]
