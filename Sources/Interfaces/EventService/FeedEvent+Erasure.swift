@@ -11,20 +11,24 @@ extension Erasures {
   private static let textFields: Set = ["value", "content", "text", "reasoning", "winner"]
 
   /// Whether an event may have erased texts.
-  func affects(_ event: FeedEvent) -> Bool {
-    outdates(event) || event.textOwner.map(covers) == true
-  }
-
-  /// A state does not say whose texts it has, so any erasure outdates it. A refresh replaces it.
-  private func outdates(_ event: FeedEvent) -> Bool {
-    event.erasuresVersion.map { $0 != version } ?? false
-  }
+  func affects(_ event: FeedEvent) -> Bool { outdates(event) || erasedOwner(of: event) != nil }
 
   /// Returns an event without its erased texts; `nil` if it is omitted.
   func applied(to event: FeedEvent) -> FeedEvent? {
     guard !outdates(event) else { return nil }
-    guard let owner = event.textOwner, covers(owner) else { return event }
+    guard let owner = erasedOwner(of: event) else { return event }
     return redacted(event.json, of: owner).map { FeedEvent(type: event.type, json: $0) }
+  }
+
+  /// A state does not say whose texts it has, so any erasure outdates it. A refresh replaces it.
+  private func outdates(_ event: FeedEvent) -> Bool {
+    guard let computedAt = event.erasuresVersion else { return false }
+    return computedAt != version
+  }
+
+  private func erasedOwner(of event: FeedEvent) -> TextOwner? {
+    guard let owner = event.textOwner, covers(owner) else { return nil }
+    return owner
   }
 
   /// Returns a webhook's event without its erased texts; `nil` if it is omitted.
