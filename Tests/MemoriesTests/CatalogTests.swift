@@ -91,15 +91,18 @@ struct CatalogTests {
     #expect(try node.engine.store.catalog.mentions(after: nil, limit: 1_000).isEmpty)
   }
 
-  @Test func `a rebuilt catalog has no mention of a purged memory`() throws {
+  @Test func `no graph leads through a purged memory, also in a rebuilt catalog`() throws {
     var (writer, node) = (MemoryWriter(), try EngineNode())
     try writer.remember(["tea", "milk", "sugar"], at: node)
-    try link([(memory(1), memory(2)), (memory(1), memory(3))], at: node, by: &writer)
+    try link([(memory(1), memory(3)), (memory(2), memory(3))], at: node, by: &writer)
+    func linkCount() throws -> Int {
+      try node.engine.reader(of: space).links(around: memory(1), depth: 4, relation: nil).count
+    }
+    #expect(try list(node).count == 3 && linkCount() == 2)
     try node.purge([memory(3)], in: space)
     for _ in 0..<2 {
       #expect(try list(node) == [memory(1), memory(2)])
-      #expect(try node.engine.store.catalog.mentions(of: memory(2)).count == 1)
-      #expect(try node.engine.store.catalog.mentions(of: memory(3)).isEmpty)
+      #expect(try linkCount() == 1)
       try node.renumberFacts()
     }
   }

@@ -199,13 +199,11 @@ extension MemoryEngine {
       case .link, .observe, .support, .describe, .admit, .label, .erase, .addKey: break
       }
     }
-    // A purge deletes the mentions of its memory, and a rebuilt catalog must agree.
-    let mentions = try operations.flatMap { row, fact, operation in
-      try operation.referenced.filter { try !isPurged($0, in: fact.space) }.map { ($0, row) }
-    }
     let retention = MemorySummary.retentionMilliseconds
     try catalog.change { (writer) throws(SQLiteError) in
-      for (memory, row) in mentions { try writer.mention(memory, at: row) }
+      for (row, _, operation) in operations {
+        for memory in operation.referenced { try writer.mention(memory, at: row) }
+      }
       for (space, memories) in stale.entries {
         try writer.mark(memories, in: space, owner: directory.owner(of: space))
       }

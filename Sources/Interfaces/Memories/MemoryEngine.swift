@@ -179,6 +179,13 @@ package final class MemoryEngine {
     }
   }
 
+  /// A purge deletes the mentions of its memory, but a rebuilt catalog has them again. Ignoring
+  /// them keeps all nodes equal.
+  private func mentions(of memory: MemoryID, in space: SpaceID) throws -> [Int64] {
+    let rows = try catalog.mentions(of: memory)
+    return try rows.isEmpty || isPurged(memory, in: space) ? [] : rows
+  }
+
   private func contents(about memory: MemoryReference) throws -> SpaceContents {
     if let cachedContents = largeContents[memory] ?? recentContents[memory] {
       return cachedContents
@@ -189,7 +196,7 @@ package final class MemoryEngine {
     var visited = Set<MemoryID>()
     while let id = pending.popLast() {
       guard visited.insert(id).inserted else { continue }
-      let mentions = try catalog.mentions(of: id).flatMap { try facts.fact(at: $0) }
+      let mentions = try mentions(of: id, in: memory.space).flatMap { try facts.fact(at: $0) }
       for (row, fact) in try factCache.facts(about: id) + mentions
       where row <= indexing.row && fact.space == memory.space && appliedRows.insert(row).inserted {
         if let operation = fact.content { contents.apply(operation, at: fact.stamp) }
