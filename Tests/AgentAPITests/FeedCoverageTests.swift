@@ -25,6 +25,7 @@ struct FeedCoverageTests {
     "decision": ("decisions", ["time": "decided_at"]),
     "decision_part": ("weights", ["bytes": "votes"]),
     "panel_outcome": ("consultations", ["consultation": "id", "record": "members"]),
+    "consultation_alias": ("consultations", ["consultation": "id", "aliases": "members"]),
   ]
 
   private static let dropped: [(names: [String], reason: String)] = [

@@ -50,11 +50,11 @@ class LifetimeCase(ExportCase):
             self.write("POST", f"{path}/answers", answer, member)
         return path
 
-    def consult(self, key=None):
+    def consult(self, key=None, values=("yes", "yes", "yes")):
         request = {"panel": "jury", "text": "The same prompt?", "type": "short", "waitMilliseconds": 0, "join": "never"}
         path = f"/consultations/{self.write('POST', '/consultations', request, key=key)['id']}"
-        for member in self.members:
-            self.write("PUT", f"{path}/steps/0", {"value": "yes", "content": "A draft"}, member)
+        for member, value in zip(self.members, values, strict=True):
+            self.write("PUT", f"{path}/steps/0", {"value": value, "content": "A draft"}, member)
         return path
 
     def retain_all(self, seconds):
@@ -245,7 +245,8 @@ class Soak(LifetimeCase):
         self.write("POST", f"{self.ask('1', type='integer')}/close")
         self.write("DELETE", self.ask("abb"), agent=self.operator)
         self.ask("aaa", mode="bft", deadlineSeconds=5)
-        self.write("PUT", f"{self.consult()}/truth", {"value": "yes"})
+        split = self.consult(values=("maybe", "yes", "yes"))
+        self.write("PUT", f"{split}/truth", {"value": "yes", "aliases": ["maybe"]})
         request = {"panel": "jury", "text": "Never mind?", "waitMilliseconds": 0}
         self.write("POST", f"/consultations/{self.write('POST', '/consultations', request)['id']}/cancel")
         self.write("DELETE", self.consult())

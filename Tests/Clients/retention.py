@@ -39,7 +39,7 @@ class Retention(ExportCase):
         request = {"panel": "jury", "text": "A private prompt?", "type": "short", "waitMilliseconds": 0}
         path = f"/v1/consultations/{self.send('POST', '/v1/consultations', request)['id']}"
         self.submit("PUT", f"{path}/steps/0", ["no", "yes", "yes"], content="A private draft")
-        self.until(lambda: self.send("PUT", f"{path}/truth", {"value": "no"}))
+        self.until(lambda: self.send("PUT", f"{path}/truth", {"value": "maybe", "aliases": ["no"]}))
         self.tool(f"export {database.flags} --once --name history")
         self.assertEqual([exporter["name"] for exporter in self.retention()["exporters"]], ["history"])
         self.assertNotRegex(self.tool("export --exec cat --cursor-file bare --once --no-text"), r'"estimate":\d|"km"')

@@ -96,6 +96,15 @@ struct PanelCalibrationTests {
     #expect(calibration.levels[Agreement.majority.rawValue].right == 1)
   }
 
+  @Test mutating func `only the aliases of first drafts are stored`() throws {
+    try resolve(try consult(.chat, [7, 7, 8]), aliases: [9])
+    #expect(history.rows(of: PanelTables.alias).isEmpty)
+    try resolve(try consult(.chat, [7, 7, 8]), aliases: [9, 8])
+    let stored = try history.rows(of: PanelTables.alias).map(PanelTables.aliases)
+    #expect(stored == [[Make.draft(8, by: Make.agent(1)).value]])
+    #expect(try history.restored().summary.panels.trackRecords == directory.trackRecords)
+  }
+
   @Test mutating func `settings stay out of the definition, and outlast one without them`() throws {
     #expect(directory.comparison(of: panel.name).derivesValues)
     let rows = history.rows(of: PanelTables.panel)

@@ -157,9 +157,13 @@ extension WriteKind {
       }
       truth.resolver = writer
       truth.witness = outcome.encoded
+      let hasAliases = write.protocolVersion >= PanelComparison.protocolVersion
+      truth.aliases = hasAliases ? [draft.value] : []
       write.submit([.panel(.resolve(truth))]) {
         write.acknowledge { node in
-          node.outcome(of: id).map { $0.winner == draft && $0.resolution != nil } == true
+          guard let resolved = node.outcome(of: id), resolved.winner == draft else { return false }
+          let aliasRow = node.chain?.row(of: PanelTables.alias, key: [.bytes(id.bytes)])
+          return resolved.resolution != nil && (aliasRow != nil) == hasAliases
         }
       }
     }

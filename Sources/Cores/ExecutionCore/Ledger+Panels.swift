@@ -216,14 +216,15 @@ extension Ledger {
     guard consultation.resolve(resolution) else { return .notAllowed }
     panelWork.resolved.insert(consultation.request.id)
     put(PanelTables.row(of: consultation))
+    if let row = PanelTables.aliasRow(of: consultation) { put(row) }
     index(consultation.request, isResolved: true)
     if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample {
-      learn(from: consultation, aliases: resolution.aliases)
+      learn(from: consultation)
     }
     return .accepted
   }
 
-  private mutating func learn(from consultation: Consultation, aliases: [KeyedHash]) {
+  private mutating func learn(from consultation: Consultation) {
     let name = consultation.panel.name
     let calibrationStart = summary.panels.comparisons[name]?.since ?? 0
     // The panel may have been removed since, and its name taken by another owner.
@@ -232,7 +233,7 @@ extension Ledger {
     else { return }
     let key = PanelDirectory.trackRecordKey(name, kind(of: consultation.request))
     var record = summary.panels.trackRecords[key] ?? TrackRecord()
-    record.add(consultation, among: panel.members, aliases: aliases)
+    record.add(consultation, among: panel.members)
     summary.updatePanels { $0.update(record, of: key) }
     panelWork.graded.insert(key)
   }

@@ -27,6 +27,12 @@ package enum PanelTables {
       .init("author", .bytes), .init("text_digest", .bytes),
     ], keyColumnCount: 1, residency: .diskOnly, lifetime: .period, removal: [])
 
+  /// The concatenated `Consultation.aliases`, if there are any; purged with the consultation.
+  package static let alias = TableSchema(
+    number: 160, name: "consultation_alias",
+    columns: [.init("consultation", .bytes), .init("aliases", .bytes)], keyColumnCount: 1,
+    residency: .diskOnly, lifetime: .period, removal: [])
+
   /// Two lists per panel: all consultations, and resolved consultations. `position` is the negated
   /// time of creation or resolution, so the newest sorts first.
   package static let index = TableSchema(
@@ -81,6 +87,20 @@ package enum PanelTables {
       row(of: consultation).digest == storedRow.digest
     else { throw columns.badValue(1) }
     return consultation
+  }
+
+  static func aliasRow(of consultation: Consultation) -> Row? {
+    let bytes = consultation.aliases.flatMap(\.bytes)
+    return bytes.isEmpty ? nil : Row(alias, [.bytes(consultation.request.id.bytes), .bytes(bytes)])
+  }
+
+  /// Decodes a row of `alias`.
+  package static func aliases(_ row: Row) throws(RestoreError) -> [KeyedHash] {
+    let columns = FinalColumns(row: row)
+    try columns.expect(alias)
+    var resolution = ConsultationResolution()
+    resolution.aliasBytes = try columns.bytes(1)
+    return resolution.aliases
   }
 
   /// Decodes a row of `index`.

@@ -116,6 +116,7 @@ package struct PurgePlan {
     removed +=
       try [outcome, entry]
       + read(.prefix(PanelTables.request.number, requestKey)).filter { $0[2] == entry[3] }
+    removed += try read(RowLookup(PanelTables.alias, id))
     // A pause can have moved the start. The first entry then goes when it is proposed itself.
     let start = ColumnValue.integer(-Int64(clamping: consultation.steps[0].start))
     removed += try read(.prefix(entry.table, [entry[0], .integer(0), start, entry[3]]))

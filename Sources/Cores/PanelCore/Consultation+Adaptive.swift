@@ -19,7 +19,8 @@ extension Consultation {
   /// not waited for.
   package func isCorrect(_ member: AgentID) -> Bool? {
     guard let resolution, steps[0][member] != nil || askedEveryone else { return nil }
-    return steps[0][member].map { $0.kind.isDraft && $0.value == resolution.value } ?? false
+    guard let draft = steps[0][member], draft.kind.isDraft else { return false }
+    return draft.value == resolution.value || aliases.contains(draft.value)
   }
 
   /// Whether it counts in the panel's track record. If it did without asking everyone, the later

@@ -77,6 +77,9 @@ package struct Consultation: Hashable, Sendable {
   package let panel: PanelDefinition
   /// The question.
   package let request: ConsultationRequest
+  /// The first drafts' values that an alias of the ground truth makes right. They are stored beside
+  /// the record, whose format is released.
+  package var aliases: [KeyedHash] = []
   /// The panel's track record when it was asked; `nil` under the rules of protocol version 7.
   package let calibration: Calibration?
   package private(set) var cancellation: ConsultationCancellation?
@@ -246,6 +249,8 @@ package struct Consultation: Hashable, Sendable {
     resolution = truth
     resolution?.witness = []
     resolution?.aliases = []
+    let drafted = drafts(before: 1).map(\.value)
+    aliases = truth.aliases.filter(drafted.contains)
     return true
   }
 

@@ -1,4 +1,4 @@
-package import Operations
+internal import Operations
 internal import Primitives
 package import Records
 package import Wire
@@ -49,9 +49,7 @@ package struct TrackRecord: Hashable, Sendable {
   }
 
   /// Adds a consultation that `isSample`, given the panel's current members.
-  package mutating func add(
-    _ consultation: Consultation, among current: [AgentID], aliases: [KeyedHash] = []
-  ) {
+  package mutating func add(_ consultation: Consultation, among current: [AgentID]) {
     precondition(consultation.isSample, "\(consultation.request.id) would bias the record")
     // A panel that is down has no members.
     self = projected(onto: [current, members].first { !$0.isEmpty } ?? consultation.panel.members)
@@ -64,7 +62,7 @@ package struct TrackRecord: Hashable, Sendable {
       }
       if draft.value == consultation.resolution?.value { return Grade.right }
       let group = UInt8(values.firstIndex(of: draft.value) ?? 0)
-      if aliases.contains(draft.value) { return Grade.rightByAlias + group }
+      if consultation.aliases.contains(draft.value) { return Grade.rightByAlias + group }
       return draft.kind == .prose ? Grade.ungraded : Grade.wrong + group
     }
     samples = samples.suffix(Self.samplesMax - 1) + [sample]

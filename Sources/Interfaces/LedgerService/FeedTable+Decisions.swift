@@ -54,14 +54,15 @@ extension FeedTable {
   }
 
   static let consultations = FeedTable(
-    "consultations", PanelTables.outcome,
+    "consultations", PanelTables.outcome, joining: [PanelTables.alias],
     [
       "id": .id, "panel": .word, "asker": .id, "author": .id, "decided_by": .word,
       "agreeing": .integer, "asked_everyone": .flag, "correct": .flag, "members": .json,
       "created_at": .time, "ended_at": .time,
     ]
   ) { source in
-    let record = try PanelTables.consultation(source.row)
+    var record = try PanelTables.consultation(source.row)
+    record.aliases = try source.joined(0).map(PanelTables.aliases) ?? []
     let isCorrect = record.resolution.map { $0.value == record.winner?.value }
     let members = record.panel.members.map { MemberCell(agent: $0, record: record) }
     return [

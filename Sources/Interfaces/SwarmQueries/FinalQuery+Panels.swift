@@ -11,10 +11,12 @@ package typealias ConsultationCursor = (position: Int64, id: ConsultationID)
 extension FinalQuery<Consultation?> {
   /// Reads a consultation, open or finished.
   package static func consultation(_ id: ConsultationID) -> FinalQuery {
-    let tables = [PanelTables.open, PanelTables.outcome]
+    let tables = [PanelTables.open, PanelTables.outcome, PanelTables.alias]
     return FinalQuery(tables.map { .row(table: $0.number, key: [.bytes(id.bytes)]) }) {
       sets throws(RestoreError) in
-      try sets.joined().first.map(PanelTables.consultation)
+      var consultation = try (sets[0].first ?? sets[1].first).map(PanelTables.consultation)
+      consultation?.aliases = try sets[2].first.map(PanelTables.aliases) ?? []
+      return consultation
     }
   }
 }
