@@ -153,13 +153,59 @@ struct PanelComparisonTests {
     let path = try ask(schema: "{}", asTool: true)
     let drafts = try replies.map { $0 == "call" ? try Self.calls("[{}]") : JSONValue.string($0) }
     panel.replyAll(path, drafts[0], drafts[1], drafts[2])
-    if Set(replies).count == replies.count {
-      let ballot: JSONValue = ["scores": ["A": .number(5), "B": .number(5)]]
-      panel.replyAll(path, step: 1, ballot, ballot, ballot)
-    }
+    decideByBallots(path)
     let view = panel.fixture.must(.put, path + "/truth", #"{"value":"[]"}"#)
     let rightCount = view["members"]?.array?.count { $0["correct"] == .bool(true) }
     #expect(rightCount == replies.count { $0 != "call" })
+  }
+
+  @Test(arguments: [false, true], [#"{"id":1}"#, #"{"id":1,"risk":null,"tags":[]}"#])
+  func `an omitted field of a truth equals null and an empty list`(asTool: Bool, truth: String)
+    throws
+  {
+    let schema = #"{"properties":{"id":{},"risk":{"enum":["low",null]},"tags":{}}}"#
+    let texts = [#"{"id":1,"risk":null}"#, #"{"id":1,"tags":[]}"#, #"{"id":1,"risk":"low"}"#]
+    let drafts = try texts.map { asTool ? try Self.calls("[\($0)]") : JSONValue.string($0) }
+    for compare in [nil, ["/id", "/risk"], ["/risk"], ["/risk", "/tags"]] as [JSONValue?] {
+      let path = try ask(schema: schema, compare: compare, asTool: asTool)
+      panel.replyAll(path, drafts[0], drafts[1], drafts[2])
+      decideByBallots(path)
+      let view = panel.fixture.must(
+        .put, path + "/truth", (["value": .string(truth)] as JSONValue).compactText)
+      #expect(view["correct"] == .bool(true) && Self.grades(view) == [true, true, false])
+    }
+  }
+
+  @Test func `an alias grades its members also where the truth is not shown`() throws {
+    let path = panel.ask(["text": "?", "askEveryone": .bool(true)])
+    panel.replyAll(path, "NYC", "Boston", "Boston")
+    let shown = panel.fixture.must(.put, path + "/truth", #"{"value":"Gotham","aliases":["NYC"]}"#)
+    let hidden = panel.fixture.must(.get, path, token: panel.fixture.http.register("other").token)
+    let list = panel.fixture.must(.get, "/v1/panels/swarm/consultations?limit=100")
+    let listed = try #require(list["consultations"]?.array?.first)
+    let erased = panel.fixture.must(.delete, path)
+    for view in [shown, hidden, listed, erased] {
+      #expect(Self.grades(view) == [true, false, false])
+    }
+    #expect(hidden["texts"] == "hidden" && hidden["truth"] == nil)
+  }
+
+  @Test func `a text that imitates a call does not agree with it`() throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls(#"[{"id":1}]"#)
+    panel.replyAll(path, #"f({"id":1})"#, call, call)
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"[]"}"#)
+    #expect(view["agreeing"] == .number(2) && Self.grades(view) == [true, false, false])
+  }
+
+  private func decideByBallots(_ path: String) {
+    guard panel.fixture.must(.get, path)["phase"] == "ranking" else { return }
+    let ballot: JSONValue = ["scores": ["A": .number(5), "B": .number(5)]]
+    panel.replyAll(path, step: 1, ballot, ballot, ballot)
+  }
+
+  private static func grades(_ view: JSONValue) -> [Bool?] {
+    (view["members"]?.array ?? []).map { $0["correct"]?.bool }
   }
 
   @Test func `a truth may leave the arguments of a call empty`() throws {

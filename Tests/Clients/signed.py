@@ -27,12 +27,13 @@ from local_cluster import PROGRAM, eventually
 from mock_models import CITIES, Models, run
 from nacl.signing import SigningKey
 from swarmoracle import Inconclusive, Model, SwarmOracle, SwarmOracleError, VerificationFailure
-from swarmoracle._signing import receipts, wire
+from swarmoracle._signing import receipts, statements, wire
 from swarmoracle._signing.closed_fields import closed_fields
 from swarmoracle._signing.proofs import FAULTS
 from swarmoracle._signing.truths import truth_keys
 
 ROOT = Path(__file__).resolve().parents[2]
+DRAFT_KEYS = json.loads((ROOT / "Tests/Vectors/draft-keys.json").read_bytes())
 QUESTION = "Which is the capital of Australia?"
 REVIEW = {"properties": {"verdict": {"enum": ["approve", "reject"]}, "risk": {"enum": ["low", "high", None]}}}
 REVIEW_CHAT = {
@@ -57,6 +58,13 @@ class Vectors(unittest.TestCase):
                 self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"]), case["keys"], truth)
             for truth in case["others"]:
                 self.assertEqual(truth_keys(truth, case["prompt"], case["drafts"]), [], truth)
+
+    def test_the_keys_of_drafts_match_the_vectors(self):
+        for case in DRAFT_KEYS:
+            prompt = {"text": json.dumps(case["prompt"]), "salt": str(uuid.UUID(int=0))}
+            _, text = statements.contribution(case["draft"], {"step": 0, "phase": "drafting", "texts": [prompt]})
+            stored = {name: text[name] for name in ("comparedAs", "fields", "unmatched") if name in text}
+            self.assertEqual(stored, case["stored"], case["name"])
 
     def test_the_sdk_spells_closed_fields_as_the_node_does(self):
         for case in json.loads((ROOT / "Tests/Vectors/closed-fields.json").read_bytes()):
@@ -314,7 +322,9 @@ class Rows(Case):
 class Panels(Case):
     def test_a_chat_prompt_says_whether_its_panel_derives_values(self):
         members = [agent.agents.me().id for agent in self.agents]
-        for derive, options, rules in ("on", {}, {"derive": True}), ("on", {"type": "short"}, {}), ("off", {}, {}):
+        votes = {"fieldVote": True}
+        cases = ("on", {}, {"derive": True} | votes), ("on", {"type": "short"}, {}), ("off", {}, votes)
+        for derive, options, rules in cases:
             self.asker.panels.put("swarm", members=members, derive=derive)
             consultation = self.asker.consultations.create(text=QUESTION, **options).id
             prompt = self.task(self.agents[0], consultation, 0).raw["texts"][0]
@@ -345,6 +355,21 @@ class Panels(Case):
         self.asker.allow_inconclusive = True
         result = self.asker.consultations.get(consultation, wait_milliseconds=30_000)
         self.assertEqual(result.answer.content, REVIEWS[1])
+
+    def test_a_signing_member_agrees_with_one_whose_draft_a_node_reads(self):
+        plain = self.cluster.client(self.admin.agents.register("custodial", custodial=True).api_key, swarm="shared")
+        members = self.agents[0], plain
+        self.asker.panels.put("swarm", members=[member.agents.me().id for member in members])
+        self.asker.allow_inconclusive = True
+        for case in (case for case in DRAFT_KEYS if not case.get("sdkOnly")):
+            chat = case["prompt"] | {"messages": REVIEW_CHAT["messages"]}
+            consultation = self.asker.consultations.create(chat=chat, compare=chat.pop("swarm").get("compare")).id
+            for member in members:
+                self.task(member, consultation, 0)
+                draft = {"content": case["draft"].get("content"), "tool_calls": case["draft"].get("toolCalls")}
+                member.consultations.contribute(consultation, 0, **draft)
+            result = self.asker.consultations.get(consultation, wait_milliseconds=30_000).raw
+            self.assertEqual((result["agreeing"], result.get("unmatched")), (2, case["stored"].get("unmatched")), case)
 
     def test_a_majority_can_leave_an_enum_out(self):
         self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
@@ -378,8 +403,8 @@ class Panels(Case):
     def test_a_truth_grades_every_spelling_of_it_as_right(self):
         members = [agent.agents.me().id for agent in self.agents]
         self.asker.panels.put("swarm", members=members)
-        drafts = '{"verdict":"approve","risk":"low"}', '{"risk": "low", "verdict": "approve"}', REVIEWS[2]
-        truth = '{ "verdict": "approve", "risk": "low" }'
+        drafts = '{"verdict":"approve"}', '{"risk": null, "verdict": "approve"}', REVIEWS[2]
+        truth = '{ "verdict": "approve" }'
         for resolve in (
             lambda consultation: self.asker.consultations.resolve(consultation, value=truth),
             lambda consultation: self.command("asker", "panel", "resolve", consultation, truth),
@@ -397,6 +422,37 @@ class Panels(Case):
             grades = {member["name"]: member["correct"] for member in result["members"]}
             self.assertEqual(grades, {"agent-1": True, "agent-2": True, "agent-3": False})
             self.assertIs(result["correct"], True)
+
+    def test_a_truth_grades_every_spelling_of_json_in_a_plain_chat(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+        consultation = self.asker.consultations.create(text="Reply in JSON.").id
+        drafts = '{"a":1}', '{"a":1,"b":null}', '{"a":1,"b":null}'
+        for agent, draft in zip(self.agents, drafts, strict=True):
+            self.task(agent, consultation, 0)
+            agent.consultations.contribute(consultation, 0, content=draft)
+        self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        result = self.asker.consultations.resolve(consultation, value='{"a": 1}').raw
+        self.assertEqual([member["correct"] for member in result["members"]], [True] * 3)
+
+    def test_a_truth_grades_first_drafts_that_a_debate_has_replaced(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents], rounds=1)
+        tool = {"type": "function", "function": {"name": "book"}}
+        chat = {"messages": [{"role": "user", "content": "Where to?"}], "tools": [tool]}
+        call = {"tool_calls": [{"name": "book", "arguments": {"city": "Oslo"}}]}
+        for resolve in (
+            lambda consultation: self.asker.consultations.resolve(consultation, value="[]"),
+            lambda consultation: self.command("asker", "panel", "resolve", consultation, "[]"),
+        ):
+            consultation = self.asker.consultations.create(chat=chat).id
+            for step, drafts in enumerate([({"content": "Hi."}, {"content": "Hello."}, call), (call, call, call)]):
+                for agent, draft in zip(self.agents, drafts, strict=True):
+                    self.task(agent, consultation, step)
+                    agent.consultations.contribute(consultation, step, **draft)
+            self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+            resolve(consultation)
+            result = self.asker.consultations.get(consultation).raw
+            grades = {member["name"]: member["correct"] for member in result["members"]}
+            self.assertEqual((grades, result["correct"]), ({"agent-1": True, "agent-2": True, "agent-3": False}, False))
 
     def test_opposite_parallel_calls_are_no_majority(self):
         self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])

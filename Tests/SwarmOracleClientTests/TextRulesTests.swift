@@ -27,10 +27,24 @@ struct TextRulesTests {
     return try sdkRules.draft(of: draft, for: prompt).1["closedFields"]
   }
 
-  @Test func `a truth takes the keys of the drafts that state it`() throws {
+  private func vectors(_ name: String) throws -> [JSONValue] {
     let tests = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-    let file = try Data(contentsOf: tests.appending(path: "Vectors/truth-keys.json"))
-    for vector in try #require(JSONValue.parse(Array(file)).array) {
+    let file = try Data(contentsOf: tests.appending(path: "Vectors/\(name).json"))
+    return try #require(JSONValue.parse(Array(file)).array)
+  }
+
+  @Test func `the keys of drafts match the vectors`() throws {
+    for vector in try vectors("draft-keys") {
+      let draft = try #require(vector["draft"])
+      let (_, text) = try sdkRules.draft(of: draft, for: #require(vector["prompt"]))
+      for name in ["comparedAs", "fields", "unmatched"] {
+        #expect(text[name]?.normalized == vector["stored"]?[name]?.normalized, "\(draft)")
+      }
+    }
+  }
+
+  @Test func `a truth takes the keys of the drafts that state it`() throws {
+    for vector in try vectors("truth-keys") {
       let prompt = try #require(vector["prompt"])
       let drafts = try #require(vector["drafts"]?.array)
       for truth in try #require(vector["matching"]?.array).compactMap(\.string) {

@@ -85,17 +85,18 @@ struct ClosedFields {
   }
 
   /// Returns the fewest leading values that tell objects apart; `nil` if there are none.
-  static func labels(from identifiers: [[JSONValue]]) -> [String]? {
+  static func labels(from identifiers: [[JSONValue]], lengthMax: Int = labelLengthMax) -> [String]?
+  {
     guard !identifiers.contains(where: \.isEmpty) else { return nil }
     for count in 1...labelValuesMax {
-      let labels = identifiers.map { label(Array($0.prefix(count))) }
+      let labels = identifiers.map { label(Array($0.prefix(count)), lengthMax: lengthMax) }
       if Set(labels.map { Array($0.utf8) }).count == labels.count { return labels }
     }
     return nil
   }
 
-  private static func label(_ values: [JSONValue]) -> String {
-    String(JSONValue.array(values).compactText.unicodeScalars.prefix(labelLengthMax))
+  private static func label(_ values: [JSONValue], lengthMax: Int = labelLengthMax) -> String {
+    String(JSONValue.array(values).compactText.unicodeScalars.prefix(lengthMax))
   }
 
   /// Adds the fields of objects as items. Without other values, as in a checklist, their first enum

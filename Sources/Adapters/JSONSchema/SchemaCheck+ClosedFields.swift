@@ -4,7 +4,7 @@ package import JSONText
 /// `Tests/Vectors/closed-fields.json` checks that.
 extension SchemaCheck {
   /// Returns the fields that JSON pointers select, by pointer; `nil` if they select nothing.
-  package func fields(of data: JSONValue, at pointers: [String]) -> JSONValue? {
+  func fields(of data: JSONValue, at pointers: [String]) -> JSONValue? {
     guard !pointers.isEmpty else { return nil }
     var check = self
     let decision = check.decision(in: data, root, omitsReasons: false)
@@ -46,7 +46,7 @@ extension SchemaCheck {
     guard !selectsIdentifier, parts.contains(where: { $0.closed != parts[0].closed }) else {
       return nil
     }
-    return ClosedFields.labels(from: parts.map(\.identifiers))
+    return ClosedFields.labels(from: parts.map(\.identifiers), lengthMax: .max)
   }
 
   private func part(ofCall call: JSONValue, at pointers: [String]) -> ClosedFields.Part {

@@ -48,7 +48,7 @@ extension SchemaCheck {
 
   /// Fills in defaults and, if asked, leaves out free text that only explains the other fields.
   /// Fields are in the schema's order, and then by name.
-  package mutating func decision(
+  mutating func decision(
     in value: JSONValue, _ schema: JSONValue?, omitsReasons: Bool, depth: Int = 0
   ) -> JSONValue {
     guard value.object != nil || value.array != nil else { return value }
@@ -68,6 +68,11 @@ extension SchemaCheck {
       else { continue }
       budget -= fallback.compact.count
       fields.append(JSONMember(key: property.key, value: fallback))
+    }
+    if fillsNulls, budget >= 0 {
+      var given = Set(fields.map(\.key))
+      let omitted = properties.filter { given.insert($0.key).inserted }
+      fields += omitted.map { JSONMember(key: $0.key, value: .null) }
     }
     let ranks = Dictionary(zip(properties.map(\.key), 0...), uniquingKeysWith: min)
     fields.sort {

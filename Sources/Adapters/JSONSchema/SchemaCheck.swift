@@ -19,6 +19,8 @@ package struct SchemaCheck {
   /// Whether any list of steps beside an answer counts as its explanation, as it does for the
   /// consultations of protocol version 8.
   package var omitsAnySteps = false
+  /// Whether a decision has `null` for each omitted field that has no default.
+  var fillsNulls = false
   private var patterns: [String: SchemaPattern?] = [:]
   /// The reason why the result is unreliable.
   private(set) var obstacle: String?

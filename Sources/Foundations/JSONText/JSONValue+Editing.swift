@@ -21,6 +21,15 @@ extension JSONValue {
     return .object(members)
   }
 
+  /// The maximum nesting depth.
+  package var depth: Int {
+    switch self {
+    case .array(let elements): 1 + elements.reduce(0) { max($0, $1.depth) }
+    case .object(let entries): 1 + entries.reduce(0) { max($0, $1.value.depth) }
+    case .null, .bool, .integer, .decimal, .string: 0
+    }
+  }
+
   /// The value with sorted keys and with `2.0` as `2`, so that equal data has equal text.
   package var normalized: JSONValue {
     switch self {

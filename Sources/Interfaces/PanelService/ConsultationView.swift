@@ -105,18 +105,10 @@ package struct ConsultationView: DescribedObject, Listed {
       return MemberResult(
         agent: member, name: name, hasAnswered: index != nil,
         result: ranking.isEmpty ? nil : index.map { ranking[$0] },
-        isCorrect: consultation.isCorrect(member).map { $0 || gaveAlias(member) },
+        isCorrect: consultation.isCorrect(member),
         cause: pass(of: member)?.cause,
         contributions: consultation.contributions.filter { $0.member == member })
     }
-  }
-
-  /// Whether a member's first draft is an alias of the ground truth, as far as its texts show.
-  private func gaveAlias(_ member: AgentID) -> Bool {
-    guard let truth = consultation.resolution, let draft = consultation.steps[0][member],
-      let text = texts[draft.text], let key = text["comparedAs"] ?? text["content"]
-    else { return false }
-    return texts[truth.text]?["aliases"]?.array?.contains(key) ?? false
   }
 
   /// The pointers of `compare` that select nothing in any draft with JSON.
@@ -228,6 +220,14 @@ extension Consultation {
   var winningDrafts: [Contribution] {
     guard let winner else { return [] }
     return [winner] + drafts.filter { $0.value == winner.value && $0 != winner }
+  }
+
+  /// The drafts whose texts decide what a ground truth makes right, the winning ones first. Members
+  /// are graded by their first drafts, and the key of a typed answer needs no text.
+  var draftsForTruth: [Contribution] {
+    let leading = winner == nil ? drafts : winningDrafts
+    guard request.kind != .typed else { return leading }
+    return leading + drafts(before: 1).filter { !leading.contains($0) }
   }
 
   package var version: Int { contributions.count + steps.count + (end == nil ? 0 : 1) }

@@ -272,10 +272,7 @@ extension PanelHandler {
         throw APIProblem(.questionClosed, "the consultation failed, so it has no answer to judge")
       }
       let id = consultation.request.id
-      var drafts = consultation.winner == nil ? consultation.drafts : consultation.winningDrafts
-      if request.answers.contains(where: PanelPrompt.namesNoCall) {
-        drafts += consultation.contributions.filter { $0.kind.isDraft && !drafts.contains($0) }
-      }
+      let drafts = consultation.draftsForTruth
       return try require(
         [consultation.request.prompt] + drafts.map(\.text), of: consultation, allowsErased: true
       ).then {
@@ -283,21 +280,9 @@ extension PanelHandler {
         let prompt = PanelPrompt(json: texts[0].json)
         let accepted = try acceptedAnswers(
           of: request, to: prompt, among: texts.dropFirst().map(\.json))
-        // The record keeps one truth. It is the winner's answer if that is right.
-        let isWinner = { texts[0].value(of: $0) == consultation.winner?.value }
-        let main = accepted.first { isWinner($0.key) } ?? accepted[0]
-        var seen: Set = [main.key]
-        let otherKeys = accepted.map(\.key).filter { seen.insert($0).inserted }
-        let aliases = Array(otherKeys.prefix(OperationLimits.aliases.upperBound))
-        let json = JSONValue.present([
-          "value": .string(main.shown), "comparedAs": .string(main.key),
-          "aliases": aliases.isEmpty ? nil : .strings(aliases),
-        ])
-        var text = PrivateText(json.compact, salt: keyedHash("truth", id.bytes))
-        var truth = ConsultationResolution()
-        truth.resolver = agent.agent
-        truth.value = texts[0].value(of: main.key)
-        truth.aliases = aliases.map(texts[0].value)
+        let stated = GroundTruth(accepted, to: texts[0], winner: consultation.winner)
+        var text = PrivateText(stated.json.compact, salt: keyedHash("truth", id.bytes))
+        var truth = stated.resolution(by: agent.agent)
         if let signed = try signedTruth(of: id) { (truth, text) = signed }
         truth.text = text.reference
         truth.witness = consultation.encoded
@@ -320,16 +305,15 @@ extension PanelHandler {
 
   private func acceptedAnswers(
     of request: TruthRequest, to prompt: PanelPrompt, among drafts: [JSONValue]
-  ) throws(APIProblem) -> [(shown: String, key: String)] {
+  ) throws(APIProblem) -> [GroundTruth.Answer] {
     if request.aliases != nil {
       try backend.requireVersion(PanelComparison.protocolVersion, "a truth can have aliases")
     }
-    var accepted: [(shown: String, key: String)] = []
-    for answer in request.answers {
-      let shown = try prompt.read(value: answer).shown
-      accepted += try prompt.keys(ofTruth: answer, among: drafts).map { (shown, $0) }
+    let shown = try request.answers.map { answer throws(APIProblem) in
+      try prompt.read(value: answer).shown
     }
-    return accepted
+    let keys = try prompt.keys(ofTruths: request.answers, among: drafts)
+    return zip(shown, keys).flatMap { shown, keys in keys.map { (shown, $0) } }
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {

@@ -13,6 +13,7 @@ import { before, describe, test } from "node:test";
 import { promisify } from "node:util";
 import { closedFields } from "../../../Sources/Clients/JavaScript/signing/closed-fields.js";
 import { signerOf, utf8 } from "../../../Sources/Clients/JavaScript/signing/crypto.js";
+import { contribution } from "../../../Sources/Clients/JavaScript/signing/statements.js";
 import { truthKeys } from "../../../Sources/Clients/JavaScript/signing/truths.js";
 import { envelope, subjectId, taskContext } from "../../../Sources/Clients/JavaScript/signing/wire.js";
 import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
@@ -91,6 +92,15 @@ test("a truth takes the keys of the drafts that state it", () => {
   for (const { prompt, drafts, keys, matching, others } of vectors) {
     for (const truth of matching) assert.deepEqual(truthKeys(truth, prompt, drafts), keys, truth);
     for (const truth of others) assert.deepEqual(truthKeys(truth, prompt, drafts), [], truth);
+  }
+});
+
+test("the keys of drafts match the vectors", () => {
+  const vectors = JSON.parse(readFileSync(new URL("../../Vectors/draft-keys.json", import.meta.url)));
+  for (const { name, prompt, draft, stored } of vectors) {
+    const texts = [{ text: JSON.stringify(prompt), salt: "00000000-0000-0000-0000-000000000000" }];
+    const [, text] = contribution(draft, { step: 0, phase: "drafting", texts });
+    for (const field of ["comparedAs", "fields", "unmatched"]) assert.deepEqual(text[field], stored[field], name);
   }
 });
 
@@ -352,12 +362,27 @@ function panelTests() {
     const format = { type: "json_schema", json_schema: { name: "review", schema } };
     const chat = { messages: [{ role: "user", content: "Review the change." }], response_format: format };
     const { id } = await asker.consultations.create({ chat, panel: "spellings", waitMilliseconds: 0 });
-    const drafts = ['{"verdict":"approve"}', '{"verdict": "approve"}', '{"verdict":"reject"}'];
+    const drafts = ['{"verdict":"approve"}', '{"verdict": "approve", "note": null}', '{"verdict":"reject"}'];
     await Promise.all(members.map(({ consultations }, n) => consultations.contribute(id, 0, { content: drafts[n] })));
     await Promise.all(members.map(({ consultations }) => consultations.contribute(id, 1, { scores: { A: 5, B: 5 } })));
     await asker.consultations.get(id, { waitMilliseconds: 30_000 });
     const result = await asker.consultations.resolve(id, "approve");
     assert.deepEqual([result.correct, result.members.filter(({ correct }) => correct).length], [true, 2]);
+  });
+
+  test("the truth that no tool is called grades first drafts", async () => {
+    await asker.panels.put("calls", members.map(({ id }) => id), { rounds: 1 });
+    const tools = [{ type: "function", function: { name: "book" } }];
+    const chat = { messages: [{ role: "user", content: "Where to?" }], tools };
+    const { id } = await asker.consultations.create({ chat, panel: "calls", waitMilliseconds: 0 });
+    const call = { toolCalls: [{ name: "book", arguments: { city: "Oslo", seat: undefined } }] };
+    const drafts = [{ content: "Hi." }, { content: "Hello." }, call];
+    await Promise.all(members.map(({ consultations }, index) => consultations.contribute(id, 0, drafts[index])));
+    await Promise.all(members.map(({ consultations }) => consultations.contribute(id, 1, call)));
+    await asker.consultations.get(id, { waitMilliseconds: 30_000 });
+    const result = await asker.consultations.resolve(id, "[]");
+    const grades = members.map((member) => result.members.find(({ agent }) => agent === member.id).correct);
+    assert.deepEqual([result.correct, grades], [false, [true, true, false]]);
   });
 
   test("only new settings need the operations of version 8", async () => {

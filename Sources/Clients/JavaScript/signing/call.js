@@ -1,6 +1,7 @@
 // @ts-check
 // The entry point for signed swarms (docs/protocol/signatures.md), which swarmoracle.js loads when a key is used.
 
+import { parsedExactly } from "./canonical.js";
 import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
 import { SwarmOracleError } from "./error.js";
 import { answerSlot, debateSlot } from "./journal.js";
@@ -10,7 +11,7 @@ import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./rec
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, scalar, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { acceptedKeys, parsedExactly } from "./truths.js";
+import { acceptedKeys } from "./truths.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
 export { useErrorClass } from "./error.js";
@@ -349,7 +350,7 @@ export class SignedCall extends Reads {
     const swarm = {
       ...(compare.length > 0 && { compare }),
       ...(stored?.derive === 1 && { derive: true }),
-      ...(hasJSON && stored && { fieldVote: true }),
+      ...(stored && { fieldVote: true }),
     };
     const text = await this.#private({ ...prompt, swarm }, `prompt ${this.#request.key}`);
     const fields = statements.oldestForm({
@@ -371,12 +372,12 @@ export class SignedCall extends Reads {
     const drafts = [...winner, ...Object.values(texts)].map(({ text }) => parsedExactly(text));
     const [[comparedAs, value], ...others] = acceptedKeys(values, parsedExactly(prompt.text), drafts);
     const main = { value, comparedAs };
-    const aliases = others.map(([key]) => key);
+    const aliases = others.map(([key]) => keyed(prompt, key));
     const fields = {
       tag: aliases.length > 0 ? 95 : 41, id, agent: this.key.id, value: keyed(prompt, main.comparedAs), witness: "",
-      aliases: aliases.map((alias) => keyed(prompt, alias)).join(""),
+      aliases: aliases.join(""),
     };
-    const text = await this.#private(aliases.length > 0 ? { ...main, aliases } : main, slot);
+    const text = await this.#private(main, slot);
     return this.#send({ ...fields, ...text, context: id, slot });
   }
 

@@ -22,6 +22,7 @@ const workingWords = new Set([
 ]);
 // A recursive schema can have defaults without end.
 const defaultsDepthMax = 3;
+const branchDepthMax = 8;
 
 /** Returns each enum and boolean as `path=value`. Those of a tool call start with the tool's name.
  * @param {Fields} prompt @param {Fields} draft @returns {string[]} */
@@ -107,30 +108,93 @@ class ClosedFields {
 
 /** Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults.
  * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
-export function decision(data, schema, pointers) {
-  const part = partOf(data, schema, pointers);
-  if (part.whole && Object.keys(part.data).length > 0) return part.data;
-  const whole = part.whole ?? part;
-  return withoutExplanations(whole.data, whole.closed);
+export function decision(data, schema, pointers, fillsNulls = false) {
+  const root = isObject(schema) ? schema : {};
+  const fields = selectedFields(data, schema, pointers, fillsNulls);
+  return Object.keys(fields).length > 0 ? fields : decided(data, root, { root, fillsNulls, omitsExplanations: true });
 }
 
-/** @param {any} data @param {any} closed @returns {any} */
-function withoutExplanations(data, closed) {
-  if (Array.isArray(data)) return data.map((item, index) => withoutExplanations(item, closed?.[index]));
+/** Returns the decision as it is compared with a ground truth, for which an omitted field equals null and `[]`.
+ * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
+export function gradedDecision(data, schema, pointers) {
+  return withoutEmptyFields(decision(data, schema, pointers, true));
+}
+
+/** @param {any} data @returns {any} */
+export function withoutEmptyFields(data) {
+  if (Array.isArray(data)) return data.map(withoutEmptyFields);
   if (!isObject(data)) return data;
-  const names = Object.keys(data).filter((name) => member(closed, name) !== undefined || !isExplanation(name, data));
-  // If there are only explanations, they are what was asked for.
-  if (names.length === 0) return data;
-  return Object.fromEntries(names.map((name) => [name, withoutExplanations(data[name], member(closed, name))]));
+  const given = Object.entries(data).filter(([, value]) => !isEmpty(value));
+  return Object.fromEntries(given.map(([name, value]) => [name, withoutEmptyFields(value)]));
 }
 
-/** @param {string} name @param {Fields} fields */
-function isExplanation(name, fields) {
-  const value = fields[name];
+/** Returns the fields that the pointers select, by pointer.
+ * @param {any} data @param {any} schema @param {string[]} pointers @returns {Fields} */
+export function selectedFields(data, schema, pointers, fillsNulls = false) {
+  if (pointers.length === 0) return {};
+  const root = isObject(schema) ? schema : {};
+  return Object.fromEntries(selected(decided(data, root, { root, fillsNulls, omitsExplanations: false }), pointers));
+}
+
+/** Returns a label for the arguments of each call, if the pointers select different verdicts but no identifier.
+ * @param {any[]} calls @param {any} schema @param {string[]} pointers @returns {string[] | undefined} */
+export function omittedLabels(calls, schema, pointers) {
+  const parts = calls.map((given) => partOf(given, schema, pointers));
+  const selectsIdentifier = parts.some(({ data, closed }) => identifyingValues({ data, closed }).length > 0);
+  const verdicts = new Set(parts.map(({ closed }) => sortedJSON(closed)));
+  const needsLabels = pointers.length > 0 && verdicts.size > 1 && !selectsIdentifier;
+  return needsLabels ? labelsOf(parts.map(identifyingValues), Infinity) : undefined;
+}
+
+/** Returns the compared part of a value.
+ * @param {any} value @param {any} schema
+ * @param {{root: Fields, fillsNulls: boolean, omitsExplanations: boolean}} options @returns {any} */
+function decided(value, schema, options, depth = 0) {
+  const schemas = applicable([schema], value, options.root);
+  if (Array.isArray(value)) {
+    const rule = schemas.find((branch) => "items" in branch)?.items;
+    return value.map((item) => decided(item, rule, options, depth));
+  }
+  if (!isObject(value) || depth === defaultsDepthMax) return value;
+  const rules = new Map(rulesOf(schemas));
+  const nulls = options.fillsNulls ? [...rules.keys()].map((name) => [name, null]) : [];
+  const fields = { ...Object.fromEntries(nulls), ...defaultsOf(schemas), ...value };
+  const explains = (/** @type {string} */ name) =>
+    isWorkedSteps(name, fields) || (isExplanation(name, fields[name]) && !isEnumerated(rules.get(name), options.root));
+  const names = Object.keys(fields).filter((name) => !(options.omitsExplanations && explains(name)));
+  // If there are only explanations, they are what was asked for.
+  if (names.length === 0) return fields;
+  return Object.fromEntries(names.map((name) => {
+    const defaultsDepth = Object.hasOwn(value, name) ? depth : depth + 1;
+    return [name, decided(fields[name], rules.get(name), options, defaultsDepth)];
+  }));
+}
+
+/** @param {string} name @param {any} value */
+function isExplanation(name, value) {
   const isText = value === null || [value].flat().every((item) => typeof item === "string");
-  const isShort = typeof value === "string" && value.trim().split(/\s+/).length < 3;
+  const isShort = typeof value === "string" && value.split(" ").filter(Boolean).length < 3;
   const isLabel = words(name).length > 1 && words(name).at(-1) === "reason" && isShort;
-  return isWorkedSteps(name, fields) || (isExplanatory(name) && isText && !isLabel);
+  return isExplanatory(name) && isText && !isLabel;
+}
+
+/** @param {any} rule @param {Fields} root @returns {boolean} */
+function isEnumerated(rule, root, depth = 0) {
+  if (!isObject(rule) || depth === branchDepthMax) return false;
+  if (["enum", "const", "pattern"].some((keyword) => keyword in rule)) return true;
+  return [...branchesOf(rule, root), rule.items].some((branch) => isEnumerated(branch, root, depth + 1));
+}
+
+/** Returns the name and schema of each field, those of the first schema last, so that they prevail in a map.
+ * @param {Fields[]} schemas @returns {[string, any][]} */
+function rulesOf(schemas) {
+  return [...schemas].reverse().flatMap((schema) => Object.entries(schema.properties ?? {}));
+}
+
+/** @param {Fields[]} schemas @returns {Fields} */
+function defaultsOf(schemas) {
+  const rules = rulesOf(schemas).filter(([, rule]) => rule?.default !== undefined);
+  return Object.fromEntries(rules.map(([name, rule]) => [name, rule.default]));
 }
 
 /** @param {any} given @param {any} schema @param {string[]} pointers @returns {Part} */
@@ -151,10 +215,10 @@ function selected(data, pointers) {
 
 /** Returns the fewest leading values that tell objects apart, if there are any.
  * @param {any[][]} identifiers @returns {string[] | undefined} */
-function labelsOf(identifiers) {
+function labelsOf(identifiers, lengthMax = labelMax) {
   if (identifiers.some((own) => own.length === 0)) return undefined;
   for (let count = 1; count <= labelValuesMax; count += 1) {
-    const labels = identifiers.map((own) => labelOf(own.slice(0, count)));
+    const labels = identifiers.map((own) => truncated(sortedJSON(own.slice(0, count)), lengthMax));
     if (new Set(labels).size === labels.length) return labels;
   }
   return undefined;
@@ -221,9 +285,7 @@ function withDefaults(value, given, root, depth = 0) {
     return value.map((item, index) => withDefaults(item, itemSchemas(schemas, index), root, depth));
   }
   if (!isObject(value) || depth === defaultsDepthMax) return value;
-  const rules = [...schemas].reverse().flatMap((schema) => Object.entries(schema.properties ?? {}));
-  const defaults = rules.filter(([, rule]) => rule?.default !== undefined).map(([name, rule]) => [name, rule.default]);
-  const filled = { ...Object.fromEntries(defaults), ...value };
+  const filled = { ...defaultsOf(schemas), ...value };
   const order = new Set([...declaredNames(schemas), ...Object.keys(filled).sort(byBytes)]);
   const members = [...order].filter((name) => Object.hasOwn(filled, name)).map((name) => {
     const itemDepth = Object.hasOwn(value, name) ? depth : depth + 1;
@@ -315,6 +377,7 @@ function isAllowed(value, rule) {
 function typesOf(value) {
   if (value === null) return ["null"];
   if (Array.isArray(value)) return ["array"];
+  if (typeof value === "symbol") return ["number"];
   return isInteger(value) ? ["integer", "number"] : [typeof value];
 }
 

@@ -4,6 +4,7 @@
 import { sortedJSON } from "./canonical.js";
 import { closedFields } from "./closed-fields.js";
 import { blake, utf8 } from "./crypto.js";
+import { comparedFields, imitationKey } from "./draft-keys.js";
 import { write, zeroId } from "./wire.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
@@ -222,6 +223,9 @@ export function contribution(body, task) {
   else if (!("content" in text)) throw new TypeError("content is required in a draft");
   const request = JSON.parse(prompt.text);
   const closed = request.swarm?.fieldVote ? closedFields(request, text) : [];
+  const compared = request.swarm?.fieldVote ? comparedFields(request, text) : {};
+  const mayImitateCall = request.swarm?.fieldVote && requestKind(request) === requestKinds.tools && !hasCalls;
+  text = { ...text, ...(mayImitateCall && imitationKey(text)), ...compared };
   if (closed.length > 0) text = { ...text, closedFields: closed };
   const tools = JSON.stringify([...new Set([...toolCalls].map((call) => call.name))].sort());
   const hashes = [tools, ...closed].slice(0, fieldsMax).map((field) => keyed(prompt, field).slice(0, fieldHashDigits));
@@ -233,7 +237,7 @@ export function contribution(body, task) {
     action: keyed(prompt, tools + unlabelled.join("")),
     wording: keyed(prompt, sortedJSON(hasCalls ? toolCalls : text.content)),
   };
-  return [{ ...fields, ...keys, kind: hasCalls ? 3 : value ? 1 : 2 }, text];
+  return [{ ...fields, ...keys, kind: hasCalls ? 3 : value || compared.comparedAs ? 1 : 2 }, text];
 }
 
 /** Moves the decimal point in the number's text, since a multiplication would round.

@@ -1,16 +1,14 @@
 // @ts-check
 // The keys of a ground truth. Members may normalize their answers, so they are those of the drafts that state it.
 
-import { sortedJSON } from "./canonical.js";
-import { closedFields, decision } from "./closed-fields.js";
+import { parsedExactly, sortedJSON } from "./canonical.js";
+import { decision, gradedDecision, withoutEmptyFields } from "./closed-fields.js";
+import { callsIn, callsKey, isData, outputSchema, parametersOf, pointersOf } from "./draft-keys.js";
 import { requestKind, requestKinds } from "./statements.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
 
 const aliasesMax = 64;
-const stringOrNumber = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
-// Random, so that no string of a draft is taken for an integer.
-const integerPrefix = `${Math.random()}#`;
 
 /** Returns each right key with its truth. The record keeps the first, which is the first draft's if that is right.
  * @param {string[]} truths @param {Fields} prompt @param {Fields[]} drafts @returns {[string, string][]} */
@@ -46,22 +44,6 @@ export function truthKeys(truth, prompt, texts) {
   return [...new Set(drafts.filter((draft) => compared(draft, prompt) === expected).map(keyOf))];
 }
 
-/** Parses a JSON text, and returns anything else as it is. Integers that could be rounded become BigInts.
- * @param {any} value @returns {any} */
-export function parsedExactly(value) {
-  if (typeof value !== "string") return value;
-  const isLarge = (/** @type {string} */ token) => /^-?\d+$/.test(token) && !Number.isSafeInteger(Number(token));
-  const text = value.replace(stringOrNumber, (token) => (isLarge(token) ? `"${integerPrefix}${token}"` : token));
-  try {
-    return JSON.parse(text, (_, item) => {
-      const isInteger = typeof item === "string" && item.startsWith(integerPrefix);
-      return isInteger ? BigInt(item.slice(integerPrefix.length)) : item;
-    });
-  } catch {
-    return value;
-  }
-}
-
 /** @param {Fields} draft @returns {string} */
 function keyOf(draft) {
   return draft.comparedAs ?? draft.content;
@@ -80,10 +62,10 @@ function statingDraft(truth, prompt, drafts) {
  * @param {Fields} draft @param {Fields} prompt */
 function compared(draft, prompt) {
   const calls = callsIn(draft.toolCalls);
-  if (calls) return `calls ${decisions(calls, prompt)}`;
+  if (calls) return `calls ${callsKey(calls, prompt, gradedDecision)}`;
   const output = outputOf(draft, prompt);
   if (!output) return `key ${keyOf(draft)}`;
-  return `output ${sortedJSON(decision(output, outputSchema(prompt), pointersOf(prompt)))}`;
+  return `output ${sortedJSON(gradedDecision(output, outputSchema(prompt), pointersOf(prompt)))}`;
 }
 
 /** Returns whether a truth is a draft's output or arguments, or the value of their only compared field.
@@ -96,11 +78,13 @@ function hasDecision(draft, truth, prompt) {
   const decided = decision(output, schema, pointersOf(prompt));
   const data = parsedExactly(truth);
   if ((isData(data) && !Array.isArray(data)) || Array.isArray(decided)) {
-    return isData(data) && sortedJSON(decision(data, schema, pointersOf(prompt))) === sortedJSON(decided);
+    const graded = (/** @type {any} */ given) => sortedJSON(gradedDecision(given, schema, pointersOf(prompt)));
+    return isData(data) && graded(data) === graded(output);
   }
   if (Object.keys(decided).length !== 1) return false;
   const [value] = Object.values(decided);
-  return value === truth || sortedJSON(value) === (typeof value === "boolean" ? truth.toLowerCase() : sortedJSON(data));
+  if (typeof value === "boolean") return sortedJSON(value) === truth.toLowerCase();
+  return value === truth || sortedJSON(withoutEmptyFields(value)) === sortedJSON(withoutEmptyFields(data));
 }
 
 /** Returns the JSON object or list in a draft's text, if any. A typed answer is compared as a whole.
@@ -108,44 +92,4 @@ function hasDecision(draft, truth, prompt) {
 function outputOf(draft, prompt) {
   if (requestKind(prompt) === requestKinds.typed) return undefined;
   return [draft.content, draft.value].map(parsedExactly).find(isData);
-}
-
-/** @param {any} value */
-function isData(value) {
-  return typeof value === "object" && value !== null;
-}
-
-/** @param {Fields} prompt */
-function outputSchema(prompt) {
-  return prompt.response_format?.json_schema?.schema;
-}
-
-/** @param {Fields} prompt @returns {string[]} */
-function pointersOf(prompt) {
-  return prompt.swarm?.compare ?? [];
-}
-
-/** @param {Fields} call @param {Fields} prompt */
-function parametersOf(call, prompt) {
-  const functions = Array.from(prompt.tools ?? [], (tool) => tool.function);
-  return functions.find((offered) => offered?.name === call.name)?.parameters;
-}
-
-/** @param {Fields[]} toolCalls @param {Fields} prompt */
-function decisions(toolCalls, prompt) {
-  const pointers = pointersOf(prompt);
-  const calls = toolCalls.map((call) => [call.name, decision(call.arguments, parametersOf(call, prompt), pointers)]);
-  // Approving A and rejecting B differs from the reverse, even if only the verdicts are compared.
-  const isLabelled = toolCalls.length > 1 && pointers.length > 0;
-  return JSON.stringify([calls.map(sortedJSON).sort(), isLabelled && closedFields(prompt, { toolCalls })]);
-}
-
-/** Returns the calls in a draft's form or OpenAI's, unless it is other data.
- * @param {any} data @returns {Fields[] | undefined} */
-function callsIn(data) {
-  const calls = [data?.tool_calls ?? data].flat().map((item) => item?.function ?? item);
-  const areCalls = calls.length > 0 && calls.every((call) => typeof call?.name === "string" && "arguments" in call);
-  if (!areCalls) return undefined;
-  // Some servers leave the arguments of a tool without parameters empty.
-  return calls.map(({ name, arguments: given }) => ({ name, arguments: given === "" ? {} : parsedExactly(given) }));
 }

@@ -100,7 +100,7 @@ extension SignedCall {
     return .present([
       "compare": pointers.isEmpty ? nil : .strings(pointers),
       "derive": settings?.derivesValues ?? false ? .bool(true) : nil,
-      "fieldVote": hasJSON && settings != nil ? .bool(true) : nil,
+      "fieldVote": settings != nil ? .bool(true) : nil,
     ])
   }
 
@@ -162,32 +162,20 @@ extension SignedCall {
         status: 409, kind: "question-closed", detail: "the consultation's texts cannot be read")
     }
     let slot = StatementSlot.consultationTruth(id)
-    let drafts = ([record.winner].compactMap(\.self) + record.drafts).compactMap {
-      texts[$0.text]?.json
-    }
+    let written = [record.winner].compactMap(\.self) + record.contributions.filter(\.kind.isDraft)
+    let drafts = written.compactMap { texts[$0.text]?.json }
     let isWinner = { prompt.value(of: $0) == record.winner?.value }
-    var accepted: [(value: String, key: String)] = []
-    var spellings: [String] = []
+    var accepted: [GroundTruth.Answer] = []
+    var spellings: [GroundTruth.Answer] = []
     for value in [body.prose("value")] + body.texts("aliases") {
       let keys = try signer.rules.keys(ofTruth: value, for: prompt.json, among: drafts)
       accepted.append((value, keys.first(where: isWinner) ?? keys.first ?? value))
       // Only a swarm that votes on fields is known to accept aliases.
-      if PrivateText.allowsFieldVote(prompt.json) { spellings += keys }
+      if PrivateText.allowsFieldVote(prompt.json) { spellings += keys.map { (value, $0) } }
     }
-    // The record keeps one truth. It is the winner's answer if that is right.
-    let main = accepted.first { isWinner($0.key) } ?? accepted[0]
-    var seen: Set = [main.key]
-    let otherKeys = (accepted.map(\.key) + spellings).filter { seen.insert($0).inserted }
-    let aliases = Array(otherKeys.prefix(OperationLimits.aliases.upperBound))
-    let text = text(
-      .present([
-        "value": .string(main.value), "comparedAs": .string(main.key),
-        "aliases": aliases.isEmpty ? nil : .strings(aliases),
-      ]), slot.name)
-    var truth = ConsultationResolution()
-    truth.resolver = try author
-    truth.value = prompt.value(of: main.key)
-    truth.aliases = aliases.map(prompt.value)
+    let stated = GroundTruth(accepted + spellings, to: prompt, winner: record.winner)
+    let text = text(stated.json, slot.name)
+    var truth = stated.resolution(by: try author)
     truth.text = text.reference
     return try write([
       Statement(operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)

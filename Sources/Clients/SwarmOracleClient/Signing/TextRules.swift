@@ -16,7 +16,8 @@ package protocol TextRules: Sendable {
     -> [String]
 }
 
-/// The rules of the SDKs, which compare answers as they are given, after their enums and booleans.
+/// The rules of the SDKs. They compare texts as they are given, and structured output and tool
+/// calls as a node does.
 package struct VerbatimRules: TextRules {
   package init() {}
 
@@ -34,8 +35,57 @@ package struct VerbatimRules: TextRules {
     Contribution.Kind, JSONValue
   ) {
     let (kind, text) = try verbatimDraft(of: request)
-    let fields = PrivateText.allowsFieldVote(prompt) ? closedFields(of: text, for: prompt) : []
-    return (kind, text.merging(["closedFields": fields.isEmpty ? nil : .strings(fields)]))
+    guard PrivateText.allowsFieldVote(prompt) else { return (kind, text) }
+    let fields = closedFields(of: text, for: prompt)
+    let voted = text.merging(["closedFields": fields.isEmpty ? nil : .strings(fields)])
+    if let compared = addingDecision(to: voted, for: prompt) {
+      return (kind == .prose ? .answer : kind, compared)
+    }
+    guard RequestKind(ofPrompt: prompt) == .tools,
+      let key = SchemaCheck.key(ofImitation: key(of: voted))
+    else { return (kind, voted) }
+    return (kind, voted.merging(["comparedAs": .string(key)]))
+  }
+
+  /// Adds the key of a draft's calls or structured output, its compared fields, and the pointers
+  /// that it lacks; `nil` if the draft states a value or is no JSON data.
+  private func addingDecision(to draft: JSONValue, for prompt: JSONValue) -> JSONValue? {
+    let pointers = pointers(of: prompt)
+    let calls = calls(of: draft)
+    var parts = calls.map { (data: $0["arguments"] ?? [:], schema: schema(of: $0, in: prompt)) }
+    if draft["toolCalls"] == nil, draft["value"] == nil, prompt.nonNull("response_format") != nil {
+      let output = draft["content"]?.string.flatMap(JSONValue.init(parsing:))
+      parts = [(output ?? .null, outputSchema(of: prompt))]
+    }
+    guard let first = parts.first, parts.allSatisfy({ isData($0.data) }) else { return nil }
+    let decision = first.schema.decision(in: first.data, at: pointers)
+    let key =
+      calls.isEmpty
+      ? decision.compactText
+      : key(ofCalls: calls, for: prompt) { $0.decision(in: $1, at: pointers) }
+    let unmatched = SchemaCheck.unmatched(pointers, in: parts)
+    return draft.merging([
+      "comparedAs": .string(key),
+      "fields": parts.count == 1 ? SchemaCheck.listedFields(of: decision) : nil,
+      "unmatched": unmatched.isEmpty ? nil : .strings(unmatched),
+    ])
+  }
+
+  /// `decision` is given the schema and the arguments of each call.
+  func key(
+    ofCalls calls: [JSONValue], for prompt: JSONValue,
+    decision: (SchemaCheck, JSONValue) -> JSONValue
+  ) -> String {
+    let schema = { self.schema(of: $0, in: prompt) }
+    return SchemaCheck.key(
+      ofCalls: calls, decision: { decision(schema($0), $0["arguments"] ?? [:]) },
+      labels: { SchemaCheck.omittedLabels(ofCalls: $0, at: pointers(of: prompt), schema: schema) })
+  }
+
+  func isData(_ value: JSONValue) -> Bool { value.object != nil || value.array != nil }
+
+  func outputSchema(of prompt: JSONValue) -> SchemaCheck {
+    SchemaCheck(prompt["response_format"]?["json_schema"]?["schema"])
   }
 
   func pointers(of prompt: JSONValue) -> [String] {
@@ -43,22 +93,20 @@ package struct VerbatimRules: TextRules {
   }
 
   /// Returns the schema of a call's arguments.
-  func parameters(of call: JSONValue, in prompt: JSONValue) -> JSONValue? {
+  func schema(of call: JSONValue, in prompt: JSONValue) -> SchemaCheck {
     let functions = (prompt["tools"]?.array ?? []).compactMap { $0["function"] }
-    return functions.first { $0["name"] == call["name"] }?["parameters"]
+    return SchemaCheck(functions.first { $0["name"] == call["name"] }?["parameters"])
   }
 
-  func closedFields(of draft: JSONValue, for prompt: JSONValue) -> [String] {
+  private func closedFields(of draft: JSONValue, for prompt: JSONValue) -> [String] {
     let pointers = pointers(of: prompt)
     if let calls = draft["toolCalls"]?.array {
-      return SchemaCheck.closedFields(ofCalls: calls, at: pointers) {
-        SchemaCheck(parameters(of: $0, in: prompt))
-      }
+      return SchemaCheck.closedFields(ofCalls: calls, at: pointers) { schema(of: $0, in: prompt) }
     }
-    guard let format = prompt.nonNull("response_format"),
+    guard prompt.nonNull("response_format") != nil,
       let data = draft["content"]?.string.flatMap(JSONValue.init(parsing:))
     else { return [] }
-    return SchemaCheck(format["json_schema"]?["schema"]).closedFields(in: data, at: pointers)
+    return outputSchema(of: prompt).closedFields(in: data, at: pointers)
   }
 
   func verbatimDraft(of request: JSONValue) throws -> (Contribution.Kind, JSONValue) {

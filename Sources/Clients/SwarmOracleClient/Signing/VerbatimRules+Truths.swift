@@ -18,8 +18,7 @@ extension VerbatimRules {
   private func rightDrafts(_ truth: String, _ prompt: JSONValue, among drafts: [JSONValue])
     -> [JSONValue]
   {
-    let data = JSONValue(parsing: truth)
-    if RequestKind(ofPrompt: prompt) == .tools, (data?["tool_calls"] ?? data) == [] {
+    if RequestKind(ofPrompt: prompt) == .tools, GroundTruth.namesNoCall(truth) {
       return drafts.filter { calls(of: $0).isEmpty }
     }
     guard let stating = draft(stating: truth, prompt, among: drafts) else { return [] }
@@ -33,7 +32,7 @@ extension VerbatimRules {
     return verbatim.map(key(of:)) == key(of: draft)
   }
 
-  private func key(of draft: JSONValue) -> String {
+  func key(of draft: JSONValue) -> String {
     (draft["comparedAs"] ?? draft["content"])?.string ?? ""
   }
 
@@ -53,9 +52,16 @@ extension VerbatimRules {
   /// Returns what makes two drafts the same answer.
   private func compared(_ draft: JSONValue, _ prompt: JSONValue) -> [String] {
     let calls = calls(of: draft)
-    guard calls.isEmpty else { return ["calls"] + decisions(of: calls, prompt) }
+    let pointers = pointers(of: prompt)
+    guard calls.isEmpty else {
+      return [
+        "calls", key(ofCalls: calls, for: prompt) { $0.gradedDecision(in: $1, at: pointers) },
+      ]
+    }
     guard let output = output(of: draft, prompt) else { return ["key", key(of: draft)] }
-    return ["output", decision(in: output, outputSchema(of: prompt), prompt).compactText]
+    return [
+      "output", outputSchema(of: prompt).gradedDecision(in: output, at: pointers).compactText,
+    ]
   }
 
   /// Whether a truth is a draft's output or arguments, or the value of their only compared field.
@@ -63,16 +69,18 @@ extension VerbatimRules {
     let calls = calls(of: draft)
     guard calls.count <= 1, let output = calls.first?["arguments"] ?? output(of: draft, prompt)
     else { return false }
-    let schema = calls.isEmpty ? outputSchema(of: prompt) : parameters(of: calls[0], in: prompt)
-    let decided = decision(in: output, schema, prompt)
+    let schema = calls.isEmpty ? outputSchema(of: prompt) : schema(of: calls[0], in: prompt)
+    let pointers = pointers(of: prompt)
     let data = JSONValue(parsing: truth) ?? .string(truth)
-    guard data.object == nil, let fields = decided.object else {
-      return isData(data) && decision(in: data, schema, prompt) == decided
+    guard data.object == nil, let fields = schema.decision(in: output, at: pointers).object else {
+      let graded = { schema.gradedDecision(in: $0, at: pointers) }
+      return isData(data) && graded(data) == graded(output)
     }
     guard fields.count == 1 else { return false }
     let value = fields[0].value
     if value.bool != nil { return value.compactText == truth.lowercased() }
-    return value.string == truth || value == data.normalized
+    let graded = SchemaCheck.withoutEmptyFields
+    return value.string == truth || graded(value) == graded(data.normalized)
   }
 
   /// Returns the JSON object or list in a draft's text. A typed answer is compared as a whole.
@@ -82,33 +90,9 @@ extension VerbatimRules {
       .first(where: isData)
   }
 
-  private func isData(_ value: JSONValue) -> Bool { value.object != nil || value.array != nil }
-
-  private func outputSchema(of prompt: JSONValue) -> JSONValue? {
-    prompt["response_format"]?["json_schema"]?["schema"]
-  }
-
-  private func calls(of draft: JSONValue) -> [JSONValue] {
+  /// Returns the calls of a draft, with their arguments parsed.
+  func calls(of draft: JSONValue) -> [JSONValue] {
     draft["toolCalls"].flatMap(calls(in:)) ?? []
-  }
-
-  private func decision(in data: JSONValue, _ schema: JSONValue?, _ prompt: JSONValue) -> JSONValue
-  {
-    var check = SchemaCheck(schema)
-    return check.fields(of: data, at: pointers(of: prompt))
-      ?? check.decision(in: data, check.root, omitsReasons: true).normalized
-  }
-
-  private func decisions(of calls: [JSONValue], _ prompt: JSONValue) -> [String] {
-    let texts = calls.map { call in
-      let decision = decision(
-        in: call["arguments"] ?? [:], parameters(of: call, in: prompt), prompt)
-      return JSONValue.array([call["name"] ?? .null, decision]).compactText
-    }
-    // Approving A and rejecting B differs from the reverse, even if only the verdicts are compared.
-    let isLabelled = calls.count > 1 && !pointers(of: prompt).isEmpty
-    return texts.sorted()
-      + (isLabelled ? closedFields(of: ["toolCalls": .array(calls)], for: prompt) : [])
   }
 
   /// Returns the calls in a draft's form or OpenAI's; `nil` if it is other data.

@@ -11,8 +11,6 @@ struct ContributionRequest: Request {
   /// A draft without a value is its own short answer if it has at most this many words.
   private static let shortWordsMax = 5
   private static let draftBytes = 0...PanelLimits.draftBytesMax
-  /// The size limit of a decision whose agreement is reported per field.
-  private static let fieldsBytesMax = 16 << 10
 
   var content: String?
   var toolCalls: String?
@@ -116,7 +114,11 @@ struct ContributionRequest: Request {
     }
     let isChat = prompt.votesOnClosedFields && prompt.form == nil
     let stated = value ?? (isChat ? ReplyText.finalAnswer(in: text) : nil)
-    return try Self.draft(text, value: stated, hasContent: content != nil, for: prompt)
+    let (kind, draft) = try Self.draft(text, value: stated, hasContent: content != nil, for: prompt)
+    guard prompt.votesOnClosedFields, prompt.kind == .tools,
+      let key = PanelPrompt.storedKey(of: draft).flatMap(SchemaCheck.key(ofImitation:))
+    else { return (kind, draft) }
+    return (kind, draft.merging(["comparedAs": .string(key)]))
   }
 
   /// Returns the stored form of tool calls.
@@ -138,7 +140,7 @@ struct ContributionRequest: Request {
   private static func unmatchedPointers(
     in parts: [(data: JSONValue, schema: SchemaCheck)], _ prompt: PanelPrompt
   ) -> JSONValue? {
-    list(prompt.votesOnClosedFields ? prompt.unmatchedPointers(in: parts) : [])
+    list(prompt.votesOnClosedFields ? SchemaCheck.unmatched(prompt.pointers, in: parts) : [])
   }
 
   private static func list(_ texts: [String]) -> JSONValue? {
@@ -209,8 +211,7 @@ struct ContributionRequest: Request {
   }
 
   private static func storedFields(_ decision: JSONValue, _ prompt: PanelPrompt) -> JSONValue? {
-    prompt.comparesDecisions && decision.object != nil && decision.compact.count <= fieldsBytesMax
-      ? decision : nil
+    prompt.comparesDecisions ? SchemaCheck.listedFields(of: decision) : nil
   }
 
   private static func data(

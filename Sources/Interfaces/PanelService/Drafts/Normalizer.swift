@@ -22,7 +22,7 @@ package enum Normalizer {
   package static func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue])
     throws(APIProblem) -> [String]
   {
-    try latestRules(for: prompt).keys(ofTruth: truth, among: drafts)
+    try latestRules(for: prompt).keys(ofTruths: [truth], among: drafts)[0]
   }
 
   /// Refuses a ground truth that calls a tool which the prompt does not offer.

@@ -51,9 +51,8 @@ extension PanelPrompt {
     guard comparesDecisions else { return data.normalized }
     var schema = schema
     schema.omitsAnySteps = !votesOnClosedFields
-    // Pointers that select nothing would make all drafts agree.
-    if let fields = schema.fields(of: data, at: pointers) { return fields }
-    return schema.decision(in: data, schema.root, omitsReasons: true).normalized
+    return isGrading
+      ? schema.gradedDecision(in: data, at: pointers) : schema.decision(in: data, at: pointers)
   }
 
   /// Returns the enums and booleans of the decision, which are voted on first, each with its path.
@@ -67,13 +66,6 @@ extension PanelPrompt {
     return SchemaCheck.closedFields(ofCalls: calls, at: pointers) {
       schema(ofCall: $0, of: calls.count)
     }
-  }
-
-  /// Returns the pointers that select nothing in any of a draft's JSON values.
-  func unmatchedPointers(in parts: [(data: JSONValue, schema: SchemaCheck)]) -> [String] {
-    let keys = parts.flatMap { $0.schema.fields(of: $0.data, at: pointers)?.object ?? [] }.map(
-      \.key)
-    return pointers.filter { !keys.contains(String($0.dropFirst())) }
   }
 
   /// Returns the value of a reply that is JSON, which a prompt may ask for in words.
@@ -120,22 +112,40 @@ extension PanelPrompt {
     )
   }
 
-  /// Whether a ground truth is the empty list of tool calls.
-  static func namesNoCall(_ truth: String) -> Bool {
-    let parsed = JSONValue(parsing: truth)
-    return (parsed?["tool_calls"] ?? parsed) == []
+  /// Returns the keys that each ground truth makes right, given the drafts with the winner first.
+  func keys(ofTruths truths: [String], among drafts: [JSONValue]) throws(APIProblem) -> [[String]] {
+    let winner = drafts.first ?? [:]
+    let grading = PanelPrompt(json: json, isGrading: true)
+    // Further keys become aliases, which earlier protocol versions lack.
+    let graded = votesOnClosedFields && form == nil ? drafts : []
+    let draftsByGradedKey = Dictionary(grouping: graded, by: grading.key(ofData:))
+    return try truths.map { truth throws(APIProblem) in
+      if comparesDecisions, form == nil, !callableTools.isEmpty, GroundTruth.namesNoCall(truth) {
+        return keysOfDraftsWithoutCall(drafts)
+      }
+      let exact = try key(ofTruth: truth, beside: winner)
+      // Only the exact key decides whether a truth is valid.
+      guard let key = try? grading.key(ofTruth: truth, beside: winner) else { return [exact] }
+      return [exact] + draftsByGradedKey[key, default: []].compactMap(Self.storedKey)
+    }
   }
 
-  /// Returns the keys that a ground truth makes right, given the drafts with the winner first.
-  func keys(ofTruth truth: String, among drafts: [JSONValue]) throws(APIProblem) -> [String] {
-    guard comparesDecisions, form == nil, !callableTools.isEmpty, Self.namesNoCall(truth) else {
-      return [try key(ofTruth: truth, beside: drafts.first ?? [:])]
-    }
-    let keys = drafts.filter { $0["toolCalls"]?.array?.first == nil }.compactMap {
-      ($0["comparedAs"] ?? $0["content"])?.string
-    }
-    // The others become aliases, which earlier protocol versions lack.
+  private func keysOfDraftsWithoutCall(_ drafts: [JSONValue]) -> [String] {
+    let keys = drafts.filter { $0["toolCalls"]?.array?.first == nil }.compactMap(Self.storedKey)
     return votesOnClosedFields && !keys.isEmpty ? keys : [keys.first ?? ""]
+  }
+
+  static func storedKey(of draft: JSONValue) -> String? {
+    (draft["comparedAs"] ?? draft["content"])?.string
+  }
+
+  /// Derives the key of a stored draft's calls or JSON; `nil` if it has neither.
+  private func key(ofData draft: JSONValue) -> String? {
+    // A signing member may call a tool that is not offered, which no truth does.
+    if let calls = try? calls(inTruth: draft["toolCalls"]) { return key(ofCalls: calls) }
+    guard draft["toolCalls"] == nil else { return nil }
+    let data = (draft["value"] ?? draft["content"])?.string.flatMap(data(inText:))
+    return data.map { decision(in: $0, outputSchema).compactText }
   }
 
   /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
@@ -153,21 +163,33 @@ extension PanelPrompt {
     if let call, parsed?.object != nil {
       return key(ofCalls: [call.merging(["arguments": parsed])])
     }
-    if let key = (draft["comparedAs"] ?? draft["content"])?.string, key == truth { return key }
-    guard parsed?.object == nil, call != nil || draft["fields"] != nil else {
+    if Self.storedKey(of: draft) == truth { return truth }
+    let compared = comparedFields(of: draft)
+    guard parsed?.object == nil, call != nil || compared != nil else {
       return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
-    // A draft that an SDK has signed does not list its fields.
-    let onlyCall = draft["toolCalls"]?.array?.count == 1 ? call : nil
-    let compared = draft["fields"] ?? onlyCall.map { self.decision(inCall: $0) }
     guard let fields = compared?.object, fields.count == 1,
       let value = Self.value(truth, like: fields[0].value)
     else {
       throw APIProblem(
         field: "value", rule: "format", "must be a JSON object with the compared fields")
     }
-    let decision: JSONValue = [fields[0].key: value]
-    return call.map { Self.key(of: $0, decision.normalized) } ?? decision.normalized.compactText
+    let stated = JSONValue.object([JSONMember(key: fields[0].key, value: value)]).normalized
+    let decision = isGrading ? SchemaCheck.withoutEmptyFields(stated) : stated
+    guard let call else { return decision.compactText }
+    return SchemaCheck.key(ofCalls: [call], decision: { _ in decision }, labels: { _ in nil })
+  }
+
+  /// Returns the decision of a draft with one call or object. A signed one may not list its fields.
+  private func comparedFields(of draft: JSONValue) -> JSONValue? {
+    if let fields = draft["fields"] { return fields }
+    if let calls = draft["toolCalls"]?.array {
+      return calls.count == 1 ? decision(inCall: calls[0]) : nil
+    }
+    guard votesOnClosedFields, wantsJSON, draft["value"] == nil,
+      let data = draft["content"]?.string.flatMap(data(inText:)), data.object != nil
+    else { return nil }
+    return decision(in: data, outputSchema)
   }
 
   /// Reads a truth that names tool calls, in a draft's form or OpenAI's; `nil` if it names none.
@@ -191,12 +213,9 @@ extension PanelPrompt {
 
   /// Returns the key of tool calls, in any order.
   func key(ofCalls calls: [JSONValue]) -> String {
-    let callsByTool = Dictionary(grouping: calls) { $0["name"]?.string ?? "" }
-    let keys = callsByTool.values.flatMap { group in
-      let keys = group.map { Self.key(of: $0, decision(inCall: $0, of: calls.count)) }
-      return omittedLabels(of: group, among: calls.count).map { zip($0, keys).map(+) } ?? keys
-    }
-    return keys.sorted().joined(separator: " ")
+    SchemaCheck.key(
+      ofCalls: calls, decision: { decision(inCall: $0, of: calls.count) },
+      labels: { omittedLabels(of: $0, among: calls.count) })
   }
 
   /// Returns the labels that the calls of one tool need in their keys. Approving A and rejecting B
@@ -250,10 +269,6 @@ extension PanelPrompt {
     let parsed = JSONValue(parsing: other.bool == nil ? text : text.lowercased())
     if other.string != nil { return parsed?.string == nil ? .string(text) : parsed }
     return other.isNull ? parsed ?? .string(text) : parsed
-  }
-
-  private static func key(of call: JSONValue, _ decision: JSONValue) -> String {
-    "\(call["name"]?.string ?? "")(\(decision.compactText))"
   }
 
   private func key(ofShort text: String) -> String {

@@ -82,17 +82,6 @@ extension ObjectRule {
   }
 }
 
-extension JSONValue {
-  /// The maximum nesting depth.
-  package var depth: Int {
-    switch self {
-    case .array(let elements): 1 + elements.reduce(0) { max($0, $1.depth) }
-    case .object(let entries): 1 + entries.reduce(0) { max($0, $1.value.depth) }
-    case .null, .bool, .integer, .decimal, .string: 0
-    }
-  }
-}
-
 /// A validation failure that has no field path yet.
 package struct RuleViolation: Error {
   /// The rule's short name.

@@ -14,7 +14,7 @@ from .._retry import REGISTERED_KEYS, Nodes
 from .._steps import Request, Steps, T
 from .._values import request_body
 from . import statements
-from .canonical import compact
+from .canonical import compact, parsed
 from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
@@ -289,7 +289,7 @@ class SignedCall(Reads):
         rules: Fields = {"compare": pointers} if pointers else {}
         if stored.get("derive"):
             rules["derive"] = True
-        if stored and has_json:
+        if stored:
             rules["fieldVote"] = True
         return rules
 
@@ -321,13 +321,14 @@ class SignedCall(Reads):
         if not prompt:
             raise SwarmOracleError.of("question-closed", "the consultation's texts cannot be read")
         values, slot = [prose(self.body, "value", 0, 1_000), *self.body.get("aliases", [])], f"truth-{subject}"
-        drafts = [json.loads(text["text"]) for text in texts.values()]
+        drafts = [parsed(text["text"]) for text in texts.values()]
         _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
-        winner = [json.loads(texts[name]["text"])] if name in texts else []
+        winner = [parsed(texts[name]["text"])] if name in texts else []
         accepted = accepted_keys(values, json.loads(prompt["text"]), winner + drafts)
-        compared, *aliases = accepted
-        text = {"value": accepted[compared], "comparedAs": compared} | ({"aliases": aliases} if aliases else {})
-        fields = self._private(text, slot) | {"aliases": "".join(keyed(prompt, alias) for alias in aliases)}
+        compared, *others = accepted
+        aliases = [keyed(prompt, key) for key in others]
+        text = {"value": accepted[compared], "comparedAs": compared}
+        fields = self._private(text, slot) | {"aliases": "".join(aliases)}
         fields |= {"tag": 95 if aliases else 41, "id": subject.hex, "agent": self.key.id, "witness": ""}
         fields["value"] = keyed(prompt, compared)
         return (yield from self._send([fields | {"context": subject.bytes, "slot": slot}]))

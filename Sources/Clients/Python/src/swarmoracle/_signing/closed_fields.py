@@ -8,7 +8,7 @@ from enum import Enum, auto
 from typing import Any, NamedTuple
 from urllib.parse import unquote
 
-from .canonical import sorted_json
+from .canonical import NumberText, sorted_json
 from .wire import Fields
 
 # The fields that a draft's record has room for, beside its set of tools.
@@ -24,7 +24,11 @@ WORKING_WORDS = {"reasoning", "thinking", "thought", "work", "working", "solutio
 MISSING = object()
 # A recursive schema can have defaults without end.
 DEFAULTS_DEPTH_MAX = 3
-TYPES = {dict: "object", list: "array", str: "string", bool: "boolean", int: "integer", float: "number"}
+BRANCH_DEPTH_MAX = 8
+TYPES = {
+    dict: "object", list: "array", str: "string", bool: "boolean", int: "integer", float: "number",
+    NumberText: "number",
+}  # fmt: skip
 
 
 def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
@@ -43,31 +47,82 @@ def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
     return fields.all()
 
 
-def decision(data: Any, schema: Any, pointers: list[str]) -> Any:
+def decision(data: Any, schema: Any, pointers: list[str], *, fills_nulls: bool = False) -> Any:
     """Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults."""
-    part = _part(data, schema, pointers)
-    if part.whole and part.data:
-        return part.data
-    whole = part.whole or part
-    return _without_explanations(whole.data, whole.closed)
+    root = schema if isinstance(schema, dict) else {}
+    selected = selected_fields(data, schema, pointers, fills_nulls=fills_nulls)
+    return selected or _Decision(root, fills_nulls, omits_explanations=True).of(data, root)
 
 
-def _without_explanations(data: Any, closed: Any) -> Any:
+def graded_decision(data: Any, schema: Any, pointers: list[str]) -> Any:
+    """Returns the decision as it is compared with a ground truth, for which an omitted field equals null and `[]`."""
+    return without_empty_fields(decision(data, schema, pointers, fills_nulls=True))
+
+
+def without_empty_fields(data: Any) -> Any:
     if isinstance(data, list):
-        return [*map(_without_explanations, data, closed or [None] * len(data))]
+        return [*map(without_empty_fields, data)]
     if not isinstance(data, dict):
         return data
-    closed = closed or {}
-    names = [name for name in data if name in closed or not _is_explanation(name, data)]
-    # If there are only explanations, they are what was asked for.
-    return {name: _without_explanations(data[name], closed.get(name)) for name in names} or data
+    return {name: without_empty_fields(value) for name, value in data.items() if value not in (None, [])}
 
 
-def _is_explanation(name: str, fields: Fields) -> bool:
-    value, words = fields[name], _words(name)
+def selected_fields(data: Any, schema: Any, pointers: list[str], *, fills_nulls: bool = False) -> Fields:
+    """Returns the fields that the pointers select, by pointer."""
+    if not pointers:
+        return {}
+    root = schema if isinstance(schema, dict) else {}
+    return _selected(_Decision(root, fills_nulls, omits_explanations=False).of(data, root), pointers)
+
+
+def omitted_labels(calls: list[Any], schema: Any, pointers: list[str]) -> list[str]:
+    """Returns a label for the arguments of each call, if the pointers select different verdicts but no identifier."""
+    parts = [_part(arguments, schema, pointers) for arguments in calls]
+    selects_identifier = any(_identifying_values(_Part(part.data, part.closed)) for part in parts)
+    verdicts = {sorted_json(part.closed) for part in parts}
+    needs_labels = pointers and len(verdicts) > 1 and not selects_identifier
+    return _labels([*map(_identifying_values, parts)], length_max=None) if needs_labels else []
+
+
+class _Decision(NamedTuple):
+    """The rules by which the compared part of a value is derived."""
+
+    root: Fields
+    fills_nulls: bool
+    omits_explanations: bool
+
+    def of(self, value: Any, schema: Any, depth: int = 0) -> Any:
+        schemas = _applicable([schema], value, self.root)
+        if isinstance(value, list):
+            rule = next((branch["items"] for branch in schemas if "items" in branch), None)
+            return [self.of(item, rule, depth) for item in value]
+        if not isinstance(value, dict) or depth == DEFAULTS_DEPTH_MAX:
+            return value
+        rules = {name: rule for branch in reversed(schemas) for name, rule in _properties(branch).items()}
+        fields = (dict.fromkeys(rules) if self.fills_nulls else {}) | _defaults(schemas) | value
+        names = [name for name in fields if not self._omits(name, fields, rules.get(name))]
+        # If there are only explanations, they are what was asked for.
+        return {name: self.of(fields[name], rules.get(name), depth + (name not in value)) for name in names} or fields
+
+    def _omits(self, name: str, fields: Fields, rule: Any) -> bool:
+        if not self.omits_explanations:
+            return False
+        return _is_worked_steps(name, fields) or (_is_explanation(name, fields[name]) and not self._is_enumerated(rule))
+
+    def _is_enumerated(self, rule: Any, depth: int = 0) -> bool:
+        if not isinstance(rule, dict) or depth == BRANCH_DEPTH_MAX:
+            return False
+        inner = [*_branches(rule, self.root), rule.get("items")]
+        is_closed = any(keyword in rule for keyword in ("enum", "const", "pattern"))
+        return is_closed or any(self._is_enumerated(branch, depth + 1) for branch in inner)
+
+
+def _is_explanation(name: str, value: Any) -> bool:
+    words = _words(name)
     is_text = value is None or all(isinstance(item, str) for item in (value if isinstance(value, list) else [value]))
-    is_label = len(words) > 1 and words[-1] == "reason" and isinstance(value, str) and len(value.split()) < 3
-    return _is_worked_steps(name, fields) or (_is_explanatory(name) and is_text and not is_label)
+    is_short = isinstance(value, str) and len(re.findall("[^ ]+", value)) < 3
+    is_label = len(words) > 1 and words[-1] == "reason" and is_short
+    return _is_explanatory(name) and is_text and not is_label
 
 
 class _Part(NamedTuple):
@@ -156,10 +211,10 @@ def _selected(data: Any, pointers: list[str]) -> Fields:
     return {name: value for name, value in values.items() if value is not MISSING}
 
 
-def _labels(identifiers: list[list[Any]]) -> list[str]:
+def _labels(identifiers: list[list[Any]], length_max: int | None = LABEL_MAX) -> list[str]:
     """Returns the fewest leading values that tell objects apart, if there are any."""
     for count in range(1, LABEL_VALUES_MAX + 1):
-        labels = [_label(own[:count]) for own in identifiers]
+        labels = [sorted_json(own[:count])[:length_max] for own in identifiers]
         if all(identifiers) and len(set(labels)) == len(labels):
             return labels
     return []
@@ -210,18 +265,21 @@ def _with_defaults(value: Any, schemas: list[Any], root: Fields, depth: int = 0)
         return [_with_defaults(item, _item_schemas(schemas, index), root, depth) for index, item in enumerate(value)]
     if not isinstance(value, dict) or depth == DEFAULTS_DEPTH_MAX:
         return value
-    defaults = {
-        name: rule["default"]
-        for schema in reversed(schemas)
-        for name, rule in _properties(schema).items()
-        if isinstance(rule, dict) and "default" in rule
-    }
-    members = defaults | value
+    members = _defaults(schemas) | value
     order = dict.fromkeys([*(name for schema in schemas for name in _properties(schema)), *sorted(members)])
     return {
         name: _with_defaults(members[name], _field_schemas(schemas, name), root, depth + (name not in value))
         for name in order
         if name in members
+    }
+
+
+def _defaults(schemas: list[Fields]) -> Fields:
+    return {
+        name: rule["default"]
+        for schema in reversed(schemas)
+        for name, rule in _properties(schema).items()
+        if isinstance(rule, dict) and "default" in rule
     }
 
 

@@ -10,6 +10,7 @@ from uuid import UUID
 
 from .canonical import compact, sorted_json
 from .closed_fields import closed_fields
+from .draft_keys import compared_fields, imitation_key
 from .reads import CATEGORIES, LENIENT, MODES, TYPES, label, without
 from .wire import Fields, blake
 
@@ -200,7 +201,11 @@ def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
     elif "content" not in text:
         raise ValueError("content is required in a draft")
     request = json.loads(prompt["text"])
-    closed = closed_fields(request, text) if (request.get("swarm") or {}).get("fieldVote") else []
+    votes_on_fields = (request.get("swarm") or {}).get("fieldVote")
+    closed = closed_fields(request, text) if votes_on_fields else []
+    compared = compared_fields(request, text) if votes_on_fields else {}
+    may_imitate_call = votes_on_fields and request_kind(request) == TOOLS and not calls
+    text |= compared or (imitation_key(text) if may_imitate_call else {})
     tools = compact(sorted({call["name"] for call in calls}))
     if closed:
         text["closedFields"] = closed
@@ -209,7 +214,8 @@ def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
     # The label of an item may be free text, which is no part of an action.
     unlabelled = [field for field in closed if not field.startswith("[")]
     return fields | {
-        "kind": 3 if calls else 1 if value else 2, "value": keyed(prompt, text.get("comparedAs") or text["content"]),
+        "kind": 3 if calls else 1 if value or compared else 2,
+        "value": keyed(prompt, text.get("comparedAs") or text["content"]),
         "action": keyed(prompt, tools + "".join(unlabelled)),
         "wording": keyed(prompt, sorted_json(calls or text["content"])),
     }, text

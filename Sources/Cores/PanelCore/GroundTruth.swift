@@ -1,0 +1,42 @@
+package import JSONText
+package import Operations
+internal import Primitives
+package import Records
+
+/// The right answers of a consultation. Its record keeps one of them, and the others are aliases.
+package struct GroundTruth {
+  /// A right answer as it was declared, and a key of drafts that it makes right.
+  package typealias Answer = (shown: String, key: String)
+
+  /// The stored text.
+  package let json: JSONValue
+  private let value: KeyedHash
+  private let aliases: [KeyedHash]
+
+  /// The record keeps the winner's answer if that is right, and else the first.
+  package init(_ answers: [Answer], to prompt: PrivateText, winner: Contribution?) {
+    precondition(!answers.isEmpty, "a ground truth has an answer")
+    let values = answers.map { prompt.value(of: $0.key) }
+    let main = values.firstIndex { $0 == winner?.value } ?? 0
+    var seen: Set = [values[main]]
+    let others = values.filter { seen.insert($0).inserted }
+    value = values[main]
+    aliases = Array(others.prefix(OperationLimits.aliases.upperBound))
+    json = ["value": .string(answers[main].shown), "comparedAs": .string(answers[main].key)]
+  }
+
+  /// Returns the operation that declares it, without a text and a witness.
+  package func resolution(by resolver: AgentID) -> ConsultationResolution {
+    var resolution = ConsultationResolution()
+    resolution.resolver = resolver
+    resolution.value = value
+    resolution.aliases = aliases
+    return resolution
+  }
+
+  /// Whether a declared truth is the empty list of tool calls.
+  package static func namesNoCall(_ truth: String) -> Bool {
+    let parsed = JSONValue(parsing: truth)
+    return (parsed?["tool_calls"] ?? parsed) == []
+  }
+}
