@@ -159,7 +159,8 @@ struct PanelComparisonTests {
     #expect(rightCount == replies.count { $0 != "call" })
   }
 
-  @Test(arguments: [false, true], [#"{"id":1}"#, #"{"id":1,"risk":null,"tags":[]}"#])
+  @Test(
+    arguments: [false, true], [#"{"id":1}"#, #"{"id":1,"risk":null}"#, #"{"id":1,"tags":[]}"#])
   func `an omitted field of a truth equals null and an empty list`(asTool: Bool, truth: String)
     throws
   {
@@ -190,12 +191,38 @@ struct PanelComparisonTests {
     #expect(hidden["texts"] == "hidden" && hidden["truth"] == nil)
   }
 
+  @Test func `arguments as a truth match a call that has lost`() throws {
+    let path = try ask(schema: "{}", asTool: true)
+    panel.replyAll(path, try Self.calls(#"[{"id":1}]"#), "Hello.", "Hello.")
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"{\"id\":1}"}"#)
+    #expect(view["correct"] == .bool(false) && Self.grades(view) == [true, false, false])
+  }
+
   @Test func `a text that imitates a call does not agree with it`() throws {
     let path = try ask(schema: "{}", asTool: true)
     let call = try Self.calls(#"[{"id":1}]"#)
     panel.replyAll(path, #"f({"id":1})"#, call, call)
     let view = panel.fixture.must(.put, path + "/truth", #"{"value":"[]"}"#)
     #expect(view["agreeing"] == .number(2) && Self.grades(view) == [true, false, false])
+  }
+
+  @Test(arguments: [
+    ("{}", true, [#"print({"a":1})"#, #"print({"a":1})"#, "Hello."]),
+    (
+      #"{"properties":{"error":{},"explanation":{}}}"#, false,
+      [#"{"explanation":"Rain."}"#, #"{"explanation":"Rain."}"#, #"{"explanation":"Snow."}"#]
+    ),
+  ])
+  func `a truth that is a reply makes only its copies right`(
+    schema: String, asTool: Bool, replies: [String]
+  ) throws {
+    let path = try ask(schema: schema, asTool: asTool)
+    panel.replyAll(path, .string(replies[2]), .string(replies[0]), .string(replies[1]))
+    let truth: JSONValue = ["value": .string(replies[0])]
+    #expect(
+      Self.grades(panel.fixture.must(.put, path + "/truth", truth.compactText)) == [
+        false, true, true,
+      ])
   }
 
   private func decideByBallots(_ path: String) {

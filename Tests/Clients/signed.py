@@ -322,9 +322,7 @@ class Rows(Case):
 class Panels(Case):
     def test_a_chat_prompt_says_whether_its_panel_derives_values(self):
         members = [agent.agents.me().id for agent in self.agents]
-        votes = {"fieldVote": True}
-        cases = ("on", {}, {"derive": True} | votes), ("on", {"type": "short"}, {}), ("off", {}, votes)
-        for derive, options, rules in cases:
+        for derive, options, rules in ("on", {}, {"derive": True}), ("on", {"type": "short"}, {}), ("off", {}, {}):
             self.asker.panels.put("swarm", members=members, derive=derive)
             consultation = self.asker.consultations.create(text=QUESTION, **options).id
             prompt = self.task(self.agents[0], consultation, 0).raw["texts"][0]
@@ -423,16 +421,24 @@ class Panels(Case):
             self.assertEqual(grades, {"agent-1": True, "agent-2": True, "agent-3": False})
             self.assertIs(result["correct"], True)
 
-    def test_a_truth_grades_every_spelling_of_json_in_a_plain_chat(self):
-        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
-        consultation = self.asker.consultations.create(text="Reply in JSON.").id
-        drafts = '{"a":1}', '{"a":1,"b":null}', '{"a":1,"b":null}'
-        for agent, draft in zip(self.agents, drafts, strict=True):
-            self.task(agent, consultation, 0)
-            agent.consultations.contribute(consultation, 0, content=draft)
-        self.asker.consultations.get(consultation, wait_milliseconds=30_000)
-        result = self.asker.consultations.resolve(consultation, value='{"a": 1}').raw
-        self.assertEqual([member["correct"] for member in result["members"]], [True] * 3)
+    def test_a_truth_grades_every_spelling_in_a_plain_chat(self):
+        plain = self.cluster.client(self.admin.agents.register("custodial", custodial=True).api_key, swarm="shared")
+        members = plain, *self.agents[:2]
+        self.asker.panels.put("swarm", members=[member.agents.me().id for member in members], derive="off")
+        self.asker.allow_inconclusive = True
+        for resolve in (
+            lambda consultation, truth: self.asker.consultations.resolve(consultation, value=truth),
+            lambda consultation, truth: self.command("asker", "panel", "resolve", consultation, truth),
+        ):
+            for truth, draft in ('{"a": 1}', '{"a":1,"b":null}'), ("Paris", "Paris"):
+                consultation = self.asker.consultations.create(text=QUESTION).id
+                for member, content in zip(members, (truth, draft, draft), strict=True):
+                    self.task(member, consultation, 0)
+                    member.consultations.contribute(consultation, 0, content=content)
+                self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+                resolve(consultation, truth)
+                result = self.asker.consultations.get(consultation).raw
+                self.assertEqual([member["correct"] for member in result["members"]], [True] * 3, truth)
 
     def test_a_truth_grades_first_drafts_that_a_debate_has_replaced(self):
         self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents], rounds=1)

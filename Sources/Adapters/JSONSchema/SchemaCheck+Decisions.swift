@@ -17,10 +17,11 @@ extension SchemaCheck {
   /// Returns the decision as it is compared with a ground truth, for which an omitted field equals
   /// `null` and an empty list. A strict schema makes a model write out what a data set omits.
   package func gradedDecision(in data: JSONValue, at pointers: [String]) -> JSONValue {
-    var check = self
-    // Pointers must select the same fields, and explanations must stand beside the same ones.
-    check.fillsNulls = true
-    return Self.withoutEmptyFields(check.decision(in: data, at: pointers))
+    var filling = self
+    // A pointer must select a field that is omitted, as it does one that is `null`.
+    filling.fillsNulls = true
+    return Self.withoutEmptyFields(
+      filling.fields(of: data, at: pointers) ?? decision(in: data, at: []))
   }
 
   /// Removes the fields that are `null` or an empty list, at any depth.

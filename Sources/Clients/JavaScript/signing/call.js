@@ -6,7 +6,7 @@ import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
 import { SwarmOracleError } from "./error.js";
 import { answerSlot, debateSlot } from "./journal.js";
 import { verify } from "./proofs.js";
-import { Reads, verifiedQuestion } from "./reads.js";
+import { Reads, requestOf, verifiedQuestion } from "./reads.js";
 import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./receipts.js";
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, scalar, without } from "./statements.js";
@@ -350,7 +350,7 @@ export class SignedCall extends Reads {
     const swarm = {
       ...(compare.length > 0 && { compare }),
       ...(stored?.derive === 1 && { derive: true }),
-      ...(stored && { fieldVote: true }),
+      ...(hasJSON && stored && { fieldVote: true }),
     };
     const text = await this.#private({ ...prompt, swarm }, `prompt ${this.#request.key}`);
     const fields = statements.oldestForm({
@@ -363,14 +363,17 @@ export class SignedCall extends Reads {
 
   /** @param {string} id */
   async #resolve(id) {
-    const { prompt, texts } = await this.failingOver(() => this.transcript(id));
+    const { record, prompt, texts } = await this.failingOver(() => this.transcript(id));
     if (!prompt) throw new SwarmOracleError("question-closed", "the consultation's texts cannot be read");
     const slot = `truth-${uuid(id)}`;
     const values = [prose(this.#body, "value", 0, 1_000), ...(this.#body.aliases ?? [])];
     const [, name] = await this.failingOver(() => this.verdict("consultation", id));
     const winner = texts[name] ? [texts[name]] : [];
     const drafts = [...winner, ...Object.values(texts)].map(({ text }) => parsedExactly(text));
-    const [[comparedAs, value], ...others] = acceptedKeys(values, parsedExactly(prompt.text), drafts);
+    const request = parsedExactly(prompt.text);
+    // Only a swarm that stores the settings of a comparison is known to accept aliases.
+    const hasAliases = request.swarm?.fieldVote || (await this.#storedComparison(requestOf(record, id).panel));
+    const [[comparedAs, value], ...others] = acceptedKeys(values, request, drafts, Boolean(hasAliases));
     const main = { value, comparedAs };
     const aliases = others.map(([key]) => keyed(prompt, key));
     const fields = {

@@ -108,16 +108,18 @@ class ClosedFields {
 
 /** Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults.
  * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
-export function decision(data, schema, pointers, fillsNulls = false) {
+export function decision(data, schema, pointers) {
   const root = isObject(schema) ? schema : {};
-  const fields = selectedFields(data, schema, pointers, fillsNulls);
-  return Object.keys(fields).length > 0 ? fields : decided(data, root, { root, fillsNulls, omitsExplanations: true });
+  const fields = selectedFields(data, schema, pointers);
+  if (Object.keys(fields).length > 0) return fields;
+  return decided(data, root, { root, fillsNulls: false, omitsExplanations: true });
 }
 
 /** Returns the decision as it is compared with a ground truth, for which an omitted field equals null and `[]`.
  * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
 export function gradedDecision(data, schema, pointers) {
-  return withoutEmptyFields(decision(data, schema, pointers, true));
+  const fields = selectedFields(data, schema, pointers, true);
+  return withoutEmptyFields(Object.keys(fields).length > 0 ? fields : decision(data, schema, []));
 }
 
 /** @param {any} data @returns {any} */

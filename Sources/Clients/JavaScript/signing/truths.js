@@ -11,8 +11,9 @@ import { requestKind, requestKinds } from "./statements.js";
 const aliasesMax = 64;
 
 /** Returns each right key with its truth. The record keeps the first, which is the first draft's if that is right.
- * @param {string[]} truths @param {Fields} prompt @param {Fields[]} drafts @returns {[string, string][]} */
-export function acceptedKeys(truths, prompt, drafts) {
+ * @param {string[]} truths @param {Fields} prompt @param {Fields[]} drafts @param {boolean} hasAliases
+ * @returns {[string, string][]} */
+export function acceptedKeys(truths, prompt, drafts, hasAliases) {
   /** @type {Map<string, string>} */
   const accepted = new Map();
   /** @type {Map<string, string>} */
@@ -22,8 +23,7 @@ export function acceptedKeys(truths, prompt, drafts) {
     if (!accepted.has(key)) accepted.set(key, truth);
     for (const other of others) spellings.set(other, truth);
   }
-  // Only a swarm that votes on fields is known to accept aliases.
-  const aliases = prompt.swarm?.fieldVote ? [...spellings].filter(([key]) => !accepted.has(key)) : [];
+  const aliases = hasAliases ? [...spellings].filter(([key]) => !accepted.has(key)) : [];
   const entries = [...accepted, ...aliases];
   const first = keyOf(drafts[0] ?? {});
   const ordered = [...entries.filter(([key]) => key === first), ...entries.filter(([key]) => key !== first)];
@@ -41,7 +41,15 @@ export function truthKeys(truth, prompt, texts) {
   const stating = statingDraft(truth, prompt, drafts);
   if (!stating) return [];
   const expected = compared(stating, prompt);
-  return [...new Set(drafts.filter((draft) => compared(draft, prompt) === expected).map(keyOf))];
+  const mayBeText = !stating.toolCalls;
+  const right = drafts.filter((draft) => compared(draft, prompt) === expected || (mayBeText && isText(draft, truth)));
+  return [...new Set(right.map(keyOf))];
+}
+
+/** A node gives a short text a value, and an SDK does not.
+ * @param {Fields} draft @param {string} truth */
+function isText(draft, truth) {
+  return draft.content === truth && !("value" in draft) && !("toolCalls" in draft);
 }
 
 /** @param {Fields} draft @returns {string} */

@@ -85,22 +85,26 @@ extension SignedCall {
     return settings
   }
 
+  private func storedComparison(of panel: String) throws -> PanelComparison? {
+    do {
+      return try failingOver { try comparison(of: panel) }
+    } catch let refusal as APIRefusal where [404, 422].contains(refusal.status) {
+      // Nodes of release 0.9 do not have the table.
+      return nil
+    }
+  }
+
   /// Returns the field `swarm` of a prompt. It is signed, so that no node can give the members
   /// different rules.
   private func rules(for kind: RequestKind, to panel: String) throws -> JSONValue {
-    var settings: PanelComparison?
-    do {
-      if kind != .typed { settings = try failingOver { try comparison(of: panel) } }
-    } catch let refusal as APIRefusal where [404, 422].contains(refusal.status) {
-      // Nodes of release 0.9 do not have the table.
-    }
+    let settings = kind == .typed ? nil : try storedComparison(of: panel)
     let hasJSON = kind == .structured || kind == .tools
     let stored = hasJSON ? settings?.pointers ?? [] : []
     let pointers = body.nonNull("compare") == nil ? stored : body.texts("compare")
     return .present([
       "compare": pointers.isEmpty ? nil : .strings(pointers),
       "derive": settings?.derivesValues ?? false ? .bool(true) : nil,
-      "fieldVote": settings != nil ? .bool(true) : nil,
+      "fieldVote": hasJSON && settings != nil ? .bool(true) : nil,
     ])
   }
 
@@ -170,10 +174,14 @@ extension SignedCall {
     for value in [body.prose("value")] + body.texts("aliases") {
       let keys = try signer.rules.keys(ofTruth: value, for: prompt.json, among: drafts)
       accepted.append((value, keys.first(where: isWinner) ?? keys.first ?? value))
-      // Only a swarm that votes on fields is known to accept aliases.
-      if PrivateText.allowsFieldVote(prompt.json) { spellings += keys.map { (value, $0) } }
+      spellings += keys.map { (value, $0) }
     }
-    let stated = GroundTruth(accepted + spellings, to: prompt, winner: record.winner)
+    // Only a swarm that stores the settings of a comparison is known to accept aliases.
+    let acceptsAliases =
+      try PrivateText.allowsFieldVote(prompt.json)
+      || storedComparison(of: record.request.panel) != nil
+    if acceptsAliases { accepted += spellings }
+    let stated = GroundTruth(accepted, to: prompt, winner: record.winner)
     let text = text(stated.json, slot.name)
     var truth = stated.resolution(by: try author)
     truth.text = text.reference

@@ -23,7 +23,12 @@ extension VerbatimRules {
     }
     guard let stating = draft(stating: truth, prompt, among: drafts) else { return [] }
     let expected = compared(stating, prompt)
-    return drafts.filter { compared($0, prompt) == expected }
+    // A node gives a short text a value, and an SDK does not.
+    let isText = { (draft: JSONValue) in
+      draft["content"]?.string == truth && draft["value"] == nil && draft["toolCalls"] == nil
+    }
+    let isCall = stating["toolCalls"] != nil
+    return drafts.filter { compared($0, prompt) == expected || (!isCall && isText($0)) }
   }
 
   /// Whether these rules have given a draft its key.

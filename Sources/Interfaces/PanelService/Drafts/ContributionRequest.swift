@@ -115,9 +115,9 @@ struct ContributionRequest: Request {
     let isChat = prompt.votesOnClosedFields && prompt.form == nil
     let stated = value ?? (isChat ? ReplyText.finalAnswer(in: text) : nil)
     let (kind, draft) = try Self.draft(text, value: stated, hasContent: content != nil, for: prompt)
-    guard prompt.votesOnClosedFields, prompt.kind == .tools,
-      let key = PanelPrompt.storedKey(of: draft).flatMap(SchemaCheck.key(ofImitation:))
-    else { return (kind, draft) }
+    guard let key = PanelPrompt.storedKey(of: draft).flatMap(prompt.key(ofImitation:)) else {
+      return (kind, draft)
+    }
     return (kind, draft.merging(["comparedAs": .string(key)]))
   }
 

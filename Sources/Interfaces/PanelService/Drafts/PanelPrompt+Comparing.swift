@@ -119,14 +119,25 @@ extension PanelPrompt {
     // Further keys become aliases, which earlier protocol versions lack.
     let graded = votesOnClosedFields && form == nil ? drafts : []
     let draftsByGradedKey = Dictionary(grouping: graded, by: grading.key(ofData:))
+    var tools: Set<String?> = []
+    let firstOfEachTool = graded.filter {
+      tools.insert($0["toolCalls"]?.array?.first?["name"]?.string).inserted
+    }
     return try truths.map { truth throws(APIProblem) in
       if comparesDecisions, form == nil, !callableTools.isEmpty, GroundTruth.namesNoCall(truth) {
         return keysOfDraftsWithoutCall(drafts)
       }
       let exact = try key(ofTruth: truth, beside: winner)
-      // Only the exact key decides whether a truth is valid.
-      guard let key = try? grading.key(ofTruth: truth, beside: winner) else { return [exact] }
-      return [exact] + draftsByGradedKey[key, default: []].compactMap(Self.storedKey)
+      // Arguments without a name are those of the winner's tool, or else of one that they match.
+      let isDrafted = drafts.contains { Self.storedKey(of: $0) == exact }
+      for draft in isDrafted ? [winner] : firstOfEachTool {
+        // Only the exact key decides whether a truth is valid.
+        guard let key = try? grading.key(ofTruth: truth, beside: draft),
+          let right = draftsByGradedKey[key]
+        else { continue }
+        return [exact] + right.compactMap(Self.storedKey)
+      }
+      return [exact]
     }
   }
 
@@ -163,10 +174,11 @@ extension PanelPrompt {
     if let call, parsed?.object != nil {
       return key(ofCalls: [call.merging(["arguments": parsed])])
     }
-    if Self.storedKey(of: draft) == truth { return truth }
+    if !isGrading, Self.storedKey(of: draft) == truth { return truth }
     let compared = comparedFields(of: draft)
     guard parsed?.object == nil, call != nil || compared != nil else {
-      return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
+      let key = try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
+      return self.key(ofImitation: key) ?? key
     }
     guard let fields = compared?.object, fields.count == 1,
       let value = Self.value(truth, like: fields[0].value)
@@ -178,6 +190,11 @@ extension PanelPrompt {
     let decision = isGrading ? SchemaCheck.withoutEmptyFields(stated) : stated
     guard let call else { return decision.compactText }
     return SchemaCheck.key(ofCalls: [call], decision: { _ in decision }, labels: { _ in nil })
+  }
+
+  /// Returns another key for a text whose own could be that of a tool call.
+  func key(ofImitation key: String) -> String? {
+    votesOnClosedFields && kind == .tools ? SchemaCheck.key(ofImitation: key) : nil
   }
 
   /// Returns the decision of a draft with one call or object. A signed one may not list its fields.

@@ -18,7 +18,7 @@ from .canonical import compact, parsed
 from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
-from .reads import Reads, without
+from .reads import Reads, request_of, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, keyed, prose
 from .testimony import Testimony
@@ -274,22 +274,25 @@ class SignedCall(Reads):
         defaults = {"derive": int(not current), "compare": "", "calibration": 0}
         return (yield from self._send([fields | statements.comparison(self.body, stored or defaults)]))
 
-    def _rules(self, panel: str, kind: int) -> Steps[Fields]:
-        """Returns the field `swarm` of a prompt. It is signed, so that no node can give the members different rules."""
+    def _stored_comparison(self, panel: str) -> Steps[Fields]:
         try:
-            stored = {} if kind == statements.TYPED else (yield from self.failing_over(lambda: self.comparison(panel)))
+            return (yield from self.failing_over(lambda: self.comparison(panel)))
         except SwarmOracleError as error:
             # Nodes of release 0.9 do not have the table.
             if error.status not in (404, 422):
                 raise
-            stored = {}
+            return {}
+
+    def _rules(self, panel: str, kind: int) -> Steps[Fields]:
+        """Returns the field `swarm` of a prompt. It is signed, so that no node can give the members different rules."""
+        stored = {} if kind == statements.TYPED else (yield from self._stored_comparison(panel))
         has_json = kind in (statements.STRUCTURED, statements.TOOLS)
         lines = stored.get("compare", "") if has_json else ""
         pointers = self.body.get("compare", [pointer for pointer in lines.split("\n") if pointer])
         rules: Fields = {"compare": pointers} if pointers else {}
         if stored.get("derive"):
             rules["derive"] = True
-        if stored:
+        if stored and has_json:
             rules["fieldVote"] = True
         return rules
 
@@ -317,14 +320,18 @@ class SignedCall(Reads):
         return (yield from self._send([fields | {"id": subject_id(fields)}]))
 
     def _resolve(self, subject: UUID) -> Steps[Fields]:
-        _, prompt, texts = yield from self.failing_over(lambda: self.transcript(subject))
+        record, prompt, texts = yield from self.failing_over(lambda: self.transcript(subject))
         if not prompt:
             raise SwarmOracleError.of("question-closed", "the consultation's texts cannot be read")
         values, slot = [prose(self.body, "value", 0, 1_000), *self.body.get("aliases", [])], f"truth-{subject}"
         drafts = [parsed(text["text"]) for text in texts.values()]
         _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
         winner = [parsed(texts[name]["text"])] if name in texts else []
-        accepted = accepted_keys(values, json.loads(prompt["text"]), winner + drafts)
+        request = json.loads(prompt["text"])
+        # Only a swarm that stores the settings of a comparison is known to accept aliases.
+        votes_on_fields = (request.get("swarm") or {}).get("fieldVote")
+        has_aliases = votes_on_fields or (yield from self._stored_comparison(request_of(record, subject)["panel"]))
+        accepted = accepted_keys(values, request, winner + drafts, has_aliases=bool(has_aliases))
         compared, *others = accepted
         aliases = [keyed(prompt, key) for key in others]
         text = {"value": accepted[compared], "comparedAs": compared}

@@ -47,16 +47,17 @@ def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
     return fields.all()
 
 
-def decision(data: Any, schema: Any, pointers: list[str], *, fills_nulls: bool = False) -> Any:
+def decision(data: Any, schema: Any, pointers: list[str]) -> Any:
     """Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults."""
     root = schema if isinstance(schema, dict) else {}
-    selected = selected_fields(data, schema, pointers, fills_nulls=fills_nulls)
-    return selected or _Decision(root, fills_nulls, omits_explanations=True).of(data, root)
+    selected = selected_fields(data, schema, pointers)
+    return selected or _Decision(root, fills_nulls=False, omits_explanations=True).of(data, root)
 
 
 def graded_decision(data: Any, schema: Any, pointers: list[str]) -> Any:
     """Returns the decision as it is compared with a ground truth, for which an omitted field equals null and `[]`."""
-    return without_empty_fields(decision(data, schema, pointers, fills_nulls=True))
+    selected = selected_fields(data, schema, pointers, fills_nulls=True)
+    return without_empty_fields(selected or decision(data, schema, []))
 
 
 def without_empty_fields(data: Any) -> Any:

@@ -34,7 +34,7 @@ def without(fields: Fields, *names: str) -> Fields:
     return {name: value for name, value in fields.items() if name not in names}
 
 
-def _request(record: bytes, subject: UUID) -> Fields:
+def request_of(record: bytes, subject: UUID) -> Fields:
     return decode(record[record.index(subject.bytes) - 1 :].hex(), 39, 43)
 
 
@@ -184,7 +184,7 @@ class Reads:
         receipt = yield from self.evidence(f"/v1/consultations/{subject}/receipt", None)
         record = yield from self.record(subject)
         texts = {name: text for text in receipt["texts"] if bytes.fromhex(name := digest(text)) in record}
-        return record, texts.get(_request(record, subject)["digest"]), texts
+        return record, texts.get(request_of(record, subject)["digest"]), texts
 
     def question(self, subject: UUID, query: Mapping[str, Any] | None = None) -> Steps[Fields]:
         view = yield Request("GET", f"/v1/questions/{subject}", query)
@@ -263,4 +263,4 @@ class Reads:
             "own": _draft(own[0]) if own else None,
             "candidates": [_draft(text) | {"label": label(index)} for index, text in enumerate(texts)],
             "reviews": [{"text": _draft(text).get("reasoning", ""), "labels": labels} for text, labels in reviews],
-        }, context, _request(record, subject)["tag"] == 43
+        }, context, request_of(record, subject)["tag"] == 43

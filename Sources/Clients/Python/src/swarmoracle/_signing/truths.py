@@ -13,7 +13,7 @@ from .wire import Fields
 ALIASES_MAX = 64
 
 
-def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields]) -> dict[str, str]:
+def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields], *, has_aliases: bool) -> dict[str, str]:
     """Returns the truth of each right key. The record keeps the first, which is the first draft's if that is right."""
     accepted: dict[str, str] = {}
     spellings: dict[str, str] = {}
@@ -21,8 +21,7 @@ def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields]) -> di
         key, *others = truth_keys(truth, prompt, drafts) or [truth]
         accepted.setdefault(key, truth)
         spellings |= dict.fromkeys(others, truth)
-    # Only a swarm that votes on fields is known to accept aliases.
-    if (prompt.get("swarm") or {}).get("fieldVote"):
+    if has_aliases:
         accepted |= {key: truth for key, truth in spellings.items() if key not in accepted}
     first = _key(drafts[0]) if drafts else None
     return dict(sorted(accepted.items(), key=lambda item: item[0] != first)[: 1 + ALIASES_MAX])
@@ -36,7 +35,14 @@ def truth_keys(truth: str, prompt: Fields, texts: list[Fields]) -> list[str]:
     if not (stating := _stating_drafts(truth, prompt, drafts)):
         return []
     compared = _compared(stating[0], prompt)
-    return list(dict.fromkeys(_key(draft) for draft in drafts if _compared(draft, prompt) == compared))
+    may_be_text = "toolCalls" not in stating[0]
+    right = [one for one in drafts if _compared(one, prompt) == compared or (may_be_text and _is_text(one, truth))]
+    return list(dict.fromkeys(map(_key, right)))
+
+
+def _is_text(draft: Fields, truth: str) -> bool:
+    """A node gives a short text a value, and an SDK does not."""
+    return draft.get("content") == truth and "value" not in draft and "toolCalls" not in draft
 
 
 def _key(draft: Fields) -> str:
