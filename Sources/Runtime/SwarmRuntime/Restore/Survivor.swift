@@ -31,14 +31,13 @@ package struct Survivor {
   package static func all(of node: NodeConfiguration, isRunning: Bool) throws -> [Survivor] {
     // Each swarm's directory has a copy of its state, and `Survivors` reports if all are lost.
     let log = try? StoredControl.state(of: node)
-    var survivors = [
-      Survivor(configuration: node, state: .hosted, isNodeRunning: isRunning, log: log)
-    ]
+    let main = Survivor(configuration: node, state: .hosted, isNodeRunning: isRunning, log: log)
+    var survivors = SwarmPaths(data: main.directory).isFresh ? [] : [main]
+    // The trash is listed last, since a running node may move a directory there at any moment.
     for parent in [node.swarmsDirectory, node.trashDirectory] {
-      for entry in Files.namesIfReadable(in: parent)
-      where Files.exists("\(parent)/\(entry)/\(Genesis.fileName)") {
+      for entry in Files.namesIfReadable(in: parent) {
         let directory = "\(parent)/\(entry)"
-        guard let swarm = try Genesis(contentsOf: "\(directory)/\(Genesis.fileName)").swarm else {
+        guard let swarm = try genesis(in: directory), !SwarmPaths(data: directory).isFresh else {
           continue
         }
         let state: State =
@@ -57,7 +56,18 @@ package struct Survivor {
             isNodeRunning: isRunning, log: log))
       }
     }
-    return survivors.filter { !SwarmPaths(data: $0.directory).isFresh }
+    return survivors
+  }
+
+  /// Returns the genesis in a swarm's directory; `nil` if there is none, or no longer.
+  private static func genesis(in directory: String) throws -> SwarmGenesis? {
+    let path = "\(directory)/\(Genesis.fileName)"
+    do {
+      return try Genesis(contentsOf: path).swarm
+    } catch {
+      if Files.exists(path) { throw error }
+      return nil
+    }
   }
 
   /// Returns a view of the files that is safe to read. Even a reader of SQLite creates and changes
