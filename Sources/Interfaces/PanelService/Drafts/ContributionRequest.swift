@@ -147,14 +147,16 @@ struct ContributionRequest: Request {
     texts.isEmpty ? nil : .strings(texts)
   }
 
+  static func isShort(_ text: String) -> Bool {
+    text.utf8.count <= 48 && text.split(whereSeparator: \.isWhitespace).count <= shortWordsMax
+  }
+
   /// Returns the stored form of a short answer or of prose.
   private static func draft(
     _ text: String, value: String?, hasContent: Bool, for prompt: PanelPrompt
   ) throws(APIProblem) -> (Contribution.Kind, JSONValue) {
     let bare = prompt.comparesDecisions ? PanelPrompt.withoutFence(text) : text
-    let isShort =
-      bare.utf8.count <= 48
-      && bare.split(whereSeparator: \.isWhitespace).count <= Self.shortWordsMax
+    let isShort = isShort(bare)
     let stated =
       prompt.shortAnswer(inProse: (value ?? text).trimmed)
     guard let shortAnswer = stated ?? value ?? (isShort || prompt.form != nil ? text.trimmed : nil)

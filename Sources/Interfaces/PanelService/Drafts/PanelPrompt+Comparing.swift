@@ -118,7 +118,7 @@ extension PanelPrompt {
     let grading = PanelPrompt(json: json, isGrading: true)
     // Further keys become aliases, which earlier protocol versions lack.
     let graded = votesOnClosedFields && form == nil ? drafts : []
-    let draftsByGradedKey = Dictionary(grouping: graded, by: grading.key(ofData:))
+    let draftsByGradedKey = Dictionary(grouping: graded, by: grading.key(ofDraft:))
     var tools: Set<String?> = []
     let firstOfEachTool = graded.filter {
       tools.insert($0["toolCalls"]?.array?.first?["name"]?.string).inserted
@@ -150,13 +150,17 @@ extension PanelPrompt {
     (draft["comparedAs"] ?? draft["content"])?.string
   }
 
-  /// Derives the key of a stored draft's calls or JSON; `nil` if it has neither.
-  private func key(ofData draft: JSONValue) -> String? {
+  /// Derives the key of a stored draft anew. A member that signs may have left a text as it is.
+  private func key(ofDraft draft: JSONValue) -> String? {
     // A signing member may call a tool that is not offered, which no truth does.
     if let calls = try? calls(inTruth: draft["toolCalls"]) { return key(ofCalls: calls) }
-    guard draft["toolCalls"] == nil else { return nil }
-    let data = (draft["value"] ?? draft["content"])?.string.flatMap(data(inText:))
-    return data.map { decision(in: $0, outputSchema).compactText }
+    guard draft["toolCalls"] == nil, let text = (draft["value"] ?? draft["content"])?.string else {
+      return nil
+    }
+    if let data = data(inText: text) { return decision(in: data, outputSchema).compactText }
+    let isShort = draft["value"] != nil || ContributionRequest.isShort(text)
+    let key = isShort ? key(ofShort: text) : text
+    return self.key(ofImitation: key) ?? key
   }
 
   /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
