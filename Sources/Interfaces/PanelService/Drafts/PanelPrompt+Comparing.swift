@@ -150,7 +150,7 @@ extension PanelPrompt {
     (draft["comparedAs"] ?? draft["content"])?.string
   }
 
-  /// Derives the key of a stored draft anew. A member that signs may have left a text as it is.
+  /// Recomputes the key of a stored draft, since a signing member may not have normalized it.
   private func key(ofDraft draft: JSONValue) -> String? {
     // A signing member may call a tool that is not offered, which no truth does.
     if let calls = try? calls(inTruth: draft["toolCalls"]) { return key(ofCalls: calls) }
