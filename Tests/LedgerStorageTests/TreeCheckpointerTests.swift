@@ -164,6 +164,39 @@ import Testing
     }
   }
 
+  @Test(arguments: [true, false])
+  func `an offline check finds a lost row and an outdated one`(hasTreeFile: Bool) throws {
+    let fixture = try Fixture(seed: 8)
+    while fixture.reference.count < 400 { try fixture.commit(60) }
+    try fixture.waitForFile()
+    let old = try TemporaryDirectory()
+    try TestFiles.write(fixture.database(), to: "\(old.path)/ledger.db")
+    try fixture.commit(100)
+    func findings(after fault: String) throws -> [String] {
+      let copy = try TemporaryDirectory()
+      mkdir(copy.ledger, 0o700)
+      try TestFiles.write(fixture.database(), to: "\(copy.ledger)/ledger.db")
+      if hasTreeFile {
+        let tree = TestFiles.read("\(fixture.directory.ledger)/rows.tree")
+        try TestFiles.write(tree, to: "\(copy.ledger)/rows.tree")
+      }
+      let connection = try SQLiteFile(path: "\(copy.ledger)/ledger.db").open(.writer)
+      try connection.cached("ATTACH ? AS old").run([.text("\(old.path)/ledger.db")])
+      try connection.cached(fault).run([])
+      return LedgerDatabase.findings(copy.ledger, tables: TestTables.all)
+    }
+    #expect(try findings(after: "DELETE FROM rows WHERE 0") == [])
+    let lostRow = "DELETE FROM rows WHERE rowid = (SELECT min(rowid) FROM rows)"
+    let lostWrites = """
+      UPDATE rows SET value = stale.value, digest = stale.digest FROM old.rows AS stale
+      WHERE stale.table_number = rows.table_number AND stale.key = rows.key
+      """
+    for fault in [lostRow, lostWrites] {
+      #expect(try findings(after: fault).map { $0.hasSuffix("do not match its root") } == [true])
+    }
+    try fixture.close()
+  }
+
   @Test func `startup does not trust stale rows after a lost write of any page`() throws {
     let fixture = try Fixture(seed: 8)
     while fixture.reference.count < 400 { try fixture.commit(60) }

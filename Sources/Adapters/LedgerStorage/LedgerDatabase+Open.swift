@@ -73,16 +73,40 @@ extension LedgerDatabase {
         "SELECT coalesce(max(height), 0) FROM blocks") ?? 0)
   }
 
-  /// The findings of SQLite's integrity check; none when the file is intact or missing.
-  /// `LedgerVerification` checks its content.
-  package static func findings(_ directory: String) -> [String] {
+  /// The findings of SQLite's integrity check, or else of a scrub and a comparison of the rows with
+  /// their root; none when the file is intact or missing. The node may be running.
+  /// `LedgerVerification` checks the certificates.
+  package static func findings(_ directory: String, tables: [TableSchema]) -> [String] {
     let file = LedgerSchema.database(in: directory)
     guard file.exists else { return [] }
-    do throws(SQLiteError) {
-      return try file.open(.reader).integrityCheck()
+    do {
+      let connection = try file.open(.reader)
+      let pages = try connection.integrityCheck()
+      // A file of an earlier release is scrubbed after its node has migrated it.
+      let isCurrent =
+        try connection.integer("PRAGMA user_version") == LedgerSchema.migrations.last?.version
+      guard pages.isEmpty, isCurrent else { return pages }
+      return try scrubFindings(connection, directory, tables).map(\.description)
     } catch {
       return ["\(error)"]
     }
+  }
+
+  private static func scrubFindings(
+    _ connection: SQLiteConnection, _ directory: String, _ tables: [TableSchema]
+  ) throws -> [LedgerFinding] {
+    let reads = { LedgerReads(connection, directory: directory, chain: $0, tables: tables) }
+    // A node that was killed while it created the file has stored no chain.
+    guard let chain = try reads(ChainID(digest: .zero)).value(LedgerMeta.chain).flatMap(Digest.init)
+    else { return [] }
+    let ledger = reads(ChainID(digest: chain))
+    var scrub = LedgerScrub()
+    var findings: [LedgerFinding] = []
+    while scrub.passCount == 0, findings.count < LedgerReport.findingsMax {
+      findings += try ledger.inTransaction { try scrub.step(ledger, limit: 1_000).findings }
+    }
+    guard findings.isEmpty else { return Array(findings.prefix(LedgerReport.findingsMax)) }
+    return try ledger.inTransaction { try ledger.rootFindings() }
   }
 
   private static func openFile(

@@ -24,9 +24,8 @@ extension LedgerScrub {
       result.record(StoredRoots.decoded(values))
     case .rows: check(row: values, reads, &result)
     case .packs:
-      for row in result.record(RowPack.decoded(Array(values.dropFirst()))) ?? [] {
-        result.addLeaf(of: row, reads)
-      }
+      let rows = result.record(RowPack.decoded(Array(values.dropFirst()))) ?? []
+      result.leaves += rows.map(reads.leaf)
     case .outcomes: result.record(StoredOutcome.decoded(values))
     case .events: result.record(LedgerEvents.decoded(values))
     case .epochs: result.record(StoredEpoch.decoded(values))
@@ -105,16 +104,46 @@ extension LedgerScrub {
       return result.findings.append(
         LedgerFinding("rows", values[1].name, "it is stored in the wrong table"))
     }
-    result.addLeaf(of: row, reads)
+    result.leaves.append(reads.leaf(of: row))
+  }
+}
+
+extension LedgerReads {
+  /// Compares all rows with their root, which shows that one is lost or outdated. The reads must be
+  /// in one transaction.
+  func rootFindings() throws -> [LedgerFinding] {
+    guard let executed = try executedTip() else { return [] }
+    // The leaves of a large ledger need not fit in memory, since it has its tree in a file.
+    let tree = try TreeCheckpointer.tree(in: directory, executed, self)
+    guard try !(tree.map(rowsMatch(tree:)) ?? rowsMatch(root: executed.rowsRoot)) else { return [] }
+    return [LedgerFinding("executed", "\(executed.height)", "the rows do not match its root")]
+  }
+
+  private func rowsMatch(tree: SparseMerkleTrie) throws -> Bool {
+    var storedCount = 0
+    var currentCount = 0
+    try forEachPage { rows in
+      storedCount += rows.count
+      currentCount += try rows.map(leaf).count { try tree.value(of: $0.key) == $0.value }
+    }
+    return storedCount == tree.count && currentCount == tree.count
+  }
+
+  private func rowsMatch(root: Digest) throws -> Bool {
+    var leaves: [TrieSummary.Leaf] = []
+    try forEachPage { leaves += $0.map(leaf) }
+    leaves.sort { $0.key < $1.key }
+    let isDistinct = zip(leaves, leaves.dropFirst()).allSatisfy { $0.key < $1.key }
+    return isDistinct && TrieSummary(of: leaves[...], below: 0).hash == root
+  }
+
+  fileprivate func leaf(of row: Row) -> TrieSummary.Leaf {
+    let count = tables.first { $0.number == row.table }?.keyColumnCount ?? 1
+    return TrieSummary.Leaf(key: row.trieKey(columnCount: count), value: row.digest)
   }
 }
 
 extension LedgerScrubStep {
-  fileprivate mutating func addLeaf(of row: Row, _ reads: LedgerReads) {
-    let count = reads.tables.first { $0.number == row.table }?.keyColumnCount ?? 1
-    leaves.append(TrieSummary.Leaf(key: row.trieKey(columnCount: count), value: row.digest))
-  }
-
   /// Returns a decoded record, or adds the finding.
   @discardableResult
   fileprivate mutating func record<Record>(_ decoded: Result<Record, LedgerFinding>) -> Record? {

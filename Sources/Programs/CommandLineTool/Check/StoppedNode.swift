@@ -1,5 +1,6 @@
 internal import Encryption
 internal import Configuration
+internal import ExecutionCore
 internal import ControlStorage
 internal import Database
 internal import Journal
@@ -84,7 +85,7 @@ struct StoppedNode {
     if Files.isDirectory(ledger) {
       parts.append(
         Part(
-          path: ledger, findings: LedgerDatabase.findings(ledger),
+          path: ledger, findings: LedgerDatabase.findings(ledger, tables: Ledger.schemas),
           repair: "set it aside; the node fetches the blocks from its peers and executes them again"
         ) { ["set aside as \(try LedgerDatabase.setAside(ledger))"] })
 

@@ -1,6 +1,7 @@
 internal import LedgerStorage
 internal import Platform
 internal import Configuration
+internal import ExecutionCore
 internal import JSONText
 internal import LaneStorage
 internal import ProgramKit
@@ -57,7 +58,7 @@ enum VerifyCommand {
     }
     let ledgerFindings = paths.flatMap { path in
       let ledger = Files.resolve("finality/ledger", in: Files.parent(of: path))
-      return LedgerDatabase.findings(ledger).map { "\(ledger): \($0)" }
+      return LedgerDatabase.findings(ledger, tables: Ledger.schemas).map { "\(ledger): \($0)" }
     }
     let keyFindings = try paths.flatMap {
       try StoppedNode.corruptKeyFiles(in: Files.parent(of: $0))

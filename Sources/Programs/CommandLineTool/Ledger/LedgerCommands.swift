@@ -199,11 +199,11 @@ enum LedgerCommands {
     _ arguments: ArgumentList, _ trust: LedgerTrust
   ) throws -> [String] {
     guard let directory = arguments.value("dir") else { return [] }
+    let ledger = try StoredLedger.ledgerDirectory(in: directory, swarm: arguments.swarm)
     let report = try LedgerVerification.run(
-      directory: try StoredLedger.ledgerDirectory(in: directory, swarm: arguments.swarm),
-      genesis: trust.validators,
-      chain: trust.chain, tables: Ledger.schemas)
-    return report.findings.map { "\($0)" }
+      directory: ledger, genesis: trust.validators, chain: trust.chain, tables: Ledger.schemas)
+    guard report.findings.isEmpty else { return report.findings.map { "\($0)" } }
+    return LedgerDatabase.findings(ledger, tables: Ledger.schemas)
   }
 
   private static func audit(
