@@ -57,6 +57,7 @@ struct LedgerRouteTests {
     #expect(reply.json["running"]?.bool == true)
     #expect(reply.json["finalized"]?["height"]?.integer == 4)
     #expect(reply.json["quorum"]?.integer == 3)
+    #expect(reply.json["rules"] == .number(http.node.protocolVersion))
     ledger.stopReason = "this node's disk was lost"
     let stopped = http.get("/v1/ledger/head")
     #expect(stopped.json["running"]?.bool == false)

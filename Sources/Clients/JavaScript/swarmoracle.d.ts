@@ -2132,6 +2132,8 @@ export interface LedgerHead {
   executed: LedgerHeadExecuted;
   /** The last height whose execution a finalized block certifies. */
   provenHeight: number;
+  /** The swarm's active protocol version. */
+  rules?: number;
 }
 
 export interface LedgerBlockList {

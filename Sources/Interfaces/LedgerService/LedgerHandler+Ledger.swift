@@ -93,7 +93,9 @@ private struct ReceiptRequest: Request {
 
 extension LedgerHandler {
   fileprivate func getLedgerHead() throws(APIProblem) -> Deferred<LedgerHead> {
-    .now(try finalLedger().ledgerHead)
+    var head = try finalLedger().ledgerHead
+    head.protocolVersion = backend.protocolVersion
+    return .now(head)
   }
 
   fileprivate func listBlocks(_ request: ChainRequest) throws(APIProblem) -> Deferred<BlockList> {

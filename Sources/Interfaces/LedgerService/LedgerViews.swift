@@ -34,6 +34,9 @@ extension LedgerHead: DescribedObject {
     Property("provenHeight", note: "The last height whose execution a finalized block certifies.") {
       $0.provenHeight
     },
+    Property(optional: "rules", note: "The swarm's active protocol version.") {
+      $0.protocolVersion
+    },
   ]
 }
 

@@ -95,6 +95,8 @@ package struct LedgerHead: Hashable, Sendable {
   package var executedRoot: Digest
   /// The last height whose execution root a final block certifies. Proofs refer to this height.
   package var provenHeight: UInt64
+  /// The active protocol version, if it has been looked up.
+  package var protocolVersion: UInt16?
 
   package init(
     chain: ChainID, base: GenesisBase? = nil, stopReason: String?, isValidator: Bool, epoch: UInt64,

@@ -2402,6 +2402,8 @@ class LedgerHead(Model):
     executed: LedgerHeadExecuted
     proven_height: int
     """The last height whose execution a finalized block certifies."""
+    rules: int | None
+    """The swarm's active protocol version."""
 
     _shapes = {"finalized": "LedgerHeadFinalized", "executed": "LedgerHeadExecuted"}
 
