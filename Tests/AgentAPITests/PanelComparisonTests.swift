@@ -177,6 +177,30 @@ struct PanelComparisonTests {
     }
   }
 
+  @Test(
+    arguments: [
+      (#"{"a":null}"#, nil, [#"{"reason":"None."}"#, #"{"a":null,"reason":"No."}"#, #"{"a":1}"#]),
+      (
+        #"{"reason":"Rain."}"#, nil,
+        [#"{"a":null,"reason":"It rains."}"#, #"{"reason":"Rain."}"#, #"{"reason":"Snow."}"#]
+      ),
+      (#"{"a":null}"#, "/a", [#"{"b":1}"#, #"{"a":null,"b":2}"#, #"{"a":1}"#]),
+      (#"{"b":1}"#, "/a", [#"{"b":1}"#, #"{"a":null,"b":2}"#, #"{"a":1,"b":1}"#]),
+      (#"{"a":1}"#, "/typo", [#"{"a":1}"#, #"{"a":1,"b":null}"#, #"{"a":2}"#]),
+    ] as [(String, String?, [String])])
+  func `a truth matches omitted fields that no schema declares`(
+    truth: String, pointer: String?, replies: [String]
+  ) throws {
+    let path = try ask(schema: "{}", compare: pointer.map { [.string($0)] })
+    panel.replyAll(path, .string(replies[0]), .string(replies[1]), .string(replies[2]))
+    decideByBallots(path)
+    let body: JSONValue = ["value": .string(truth)]
+    #expect(
+      Self.grades(panel.fixture.must(.put, path + "/truth", body.compactText)) == [
+        true, true, false,
+      ])
+  }
+
   @Test func `an alias grades its members also where the truth is not shown`() throws {
     let path = panel.ask(["text": "?", "askEveryone": .bool(true)])
     panel.replyAll(path, "NYC", "Boston", "Boston")

@@ -408,6 +408,20 @@ class Roles(ErasureCase):
         self.assertEqual(self.read(f"{path}/consensus")["phase"], "CONSENSUS")
         self.assertEqual(self.read(consultation)["phase"], "decided")
 
+    def test_an_erased_member_that_called_no_tool_is_graded_right(self):
+        self.write("PUT", "/panels/jury", {"members": [member["id"] for member in self.members]})
+        tools = [{"type": "function", "function": {"name": "f"}}]
+        chat = {"messages": [{"role": "user", "content": "Hi"}], "tools": tools}
+        request = {"panel": "jury", "chat": chat, "decide": "vote", "askEveryone": True, "waitMilliseconds": 0}
+        consultation = f"/consultations/{self.write('POST', '/consultations', request)['id']}"
+        call = {"toolCalls": [{"name": "f", "arguments": {}}]}
+        for member, draft in zip(self.members, ({"content": "Hello."}, call, call), strict=True):
+            self.write("PUT", f"{consultation}/steps/0", draft, member)
+        self.assertEqual(self.read(f"{consultation}?waitMilliseconds=30000")["phase"], "decided")
+        self.await_clean_files(self.erase("agent", self.members[0]["id"]))
+        result = self.write("PUT", f"{consultation}/truth", {"value": "[]"})
+        self.assertEqual([member["correct"] for member in result["members"]], [True, False, False])
+
     def test_no_request_gives_an_erased_agent_access_again(self):
         profile = {"name": "erased", "apiKey": "so_" + "7" * 64}
         agent = self.write("POST", "/agents/register", profile, key="retried")["id"]

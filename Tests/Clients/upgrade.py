@@ -37,6 +37,26 @@ class Writer:
             self.written.append((text, question, memory))
 
 
+class Jury:
+    """A panel whose consultation is decided before the upgrade, and graded after it."""
+
+    DRAFTS = '{"a":1,"b":null}', '{"a":1,"b":null}', '{"a":1}'
+
+    def __init__(self, asker, members):
+        self.asker = asker
+        asker.panels.put("jury", members=[member.agents.me().id for member in members], decide="vote")
+        chat = {"messages": [{"role": "user", "content": "JSON?"}], "response_format": {"type": "json_object"}}
+        self.id = asker.consultations.create(panel="jury", chat=chat, ask_everyone=True, wait_milliseconds=0).id
+        for member, draft in zip(members, self.DRAFTS, strict=True):
+            eventually(lambda member=member: member.consultations.task(self.id, 0), ignoring=SwarmOracleError)
+            member.consultations.contribute(self.id, 0, value=draft)
+        asker.consultations.get(self.id, wait_milliseconds=30_000)
+
+    def grades(self):
+        result = self.asker.consultations.resolve(self.id, value=self.DRAFTS[2]).raw
+        return [member["correct"] for member in result["members"]]
+
+
 class Upgrade(unittest.TestCase):
     def test_no_acknowledged_write_is_lost(self):
         self.cluster = self.enterContext(swarmoracle.local(len(NODES), executable=PREVIOUS))
@@ -45,6 +65,7 @@ class Upgrade(unittest.TestCase):
         writers = [Writer(self.cluster, swarm, n % 4 + 1, level) for n, (swarm, level) in enumerate(kinds)]
         pool, stop = self.enterContext(ThreadPoolExecutor(len(writers))), threading.Event()
         self.addCleanup(stop.set)
+        juries = self.juries()
         jobs = [pool.submit(writer.run, stop) for writer in writers]
 
         for node in NODES:
@@ -55,11 +76,23 @@ class Upgrade(unittest.TestCase):
             self.assertEqual(os.readlink(f"/proc/{pid}/exe"), PROGRAM)
         self.check_signed_swarm()
         self.await_progress(writers, jobs)
+        for swarm in "court", "other":
+            head = self.cluster.operator(swarm=swarm).ledger.head
+            eventually(lambda head=head: head().rules >= 9)
+        self.assertEqual([jury.grades() for jury in juries], [[True] * 3] * 2)
         stop.set()
         for writer, job in zip(writers, jobs, strict=True):
             job.result()
             self.check(writer)
         print(f"{4 * sum(len(writer.written) for writer in writers)} writes were read back from each node")
+
+    def juries(self):
+        names = "foreman", "one", "two", "three"
+        self.cluster.run("swarm", "create", "court", "--signed")
+        keys = [self.cluster.operator(swarm="court").agents.register(name).signing_key for name in names]
+        signing = [self.enterContext(SwarmOracle(self.cluster.urls, signing_key=key)) for key in keys]
+        plain = [self.cluster.agent(name, swarm="other") for name in names]
+        return [Jury(asker, members) for asker, *members in (signing, plain)]
 
     def await_progress(self, writers, jobs):
         goals = [len(writer.written) + 10 for writer in writers]

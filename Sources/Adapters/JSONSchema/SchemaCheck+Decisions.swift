@@ -14,22 +14,13 @@ extension SchemaCheck {
       ?? check.decision(in: data, root, omitsReasons: true).normalized
   }
 
-  /// Returns the decision as it is compared with a ground truth, for which an omitted field equals
-  /// `null` and an empty list. A strict schema makes a model write out what a data set omits.
-  package func gradedDecision(in data: JSONValue, at pointers: [String]) -> JSONValue {
-    var filling = self
-    // A pointer must select a field that is omitted, as it does one that is `null`.
-    filling.fillsNulls = true
-    return Self.withoutEmptyFields(
-      filling.fields(of: data, at: pointers) ?? decision(in: data, at: []))
-  }
-
-  /// Removes the fields that are `null` or an empty list, at any depth.
-  package static func withoutEmptyFields(_ value: JSONValue) -> JSONValue {
-    if let items = value.array { return .array(items.map(withoutEmptyFields)) }
-    guard let members = value.object else { return value }
-    let given = members.filter { !$0.value.isNull && $0.value != [] }
-    return .object(given.map { JSONMember(key: $0.key, value: withoutEmptyFields($0.value)) })
+  /// Returns the decision in which a text is the value of a field, read as the field's JSON type.
+  package static func decision(stating text: String, for field: JSONMember) -> JSONValue? {
+    let parsed = JSONValue(parsing: field.value.bool == nil ? text : text.lowercased())
+    let isUnquoted =
+      field.value.string != nil ? parsed?.string == nil : field.value.isNull && parsed == nil
+    let value = isUnquoted ? .string(text) : parsed
+    return value.map { JSONValue.object([JSONMember(key: field.key, value: $0)]).normalized }
   }
 
   /// Returns a decision as a draft lists it; `nil` if it has no fields or is too large.

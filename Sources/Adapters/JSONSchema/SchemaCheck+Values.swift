@@ -88,7 +88,7 @@ extension SchemaCheck {
         value: decision(in: member.value, rule, omitsReasons: omitsReasons, depth: depth + 1))
     }
     // If there are only reasons, they are what was asked for.
-    return .object(decisions.isEmpty ? fields : decisions)
+    return .object(decisions.isEmpty && keepsLoneReasons ? fields : decisions)
   }
 
   /// Returns the enums and booleans of a value in their places; `nil` if it has none. A field for
@@ -132,7 +132,7 @@ extension SchemaCheck {
         {
           return nil
         }
-        if item.isNull || item == [] {
+        if item.isEmptyField {
           return hasClosedPart(rule) ? JSONMember(key: name, value: []) : nil
         }
         let part = closedPart(of: item, rule, omitsSteps: omitsSteps, depth: depth + 1)

@@ -10,19 +10,27 @@ package struct GroundTruth {
 
   /// The stored text.
   package let json: JSONValue
+  /// The value of the first answer.
+  package let ownValue: KeyedHash
   private let value: KeyedHash
   private let aliases: [KeyedHash]
 
-  /// The record keeps the winner's answer if that is right, and else the first.
-  package init(_ answers: [Answer], to prompt: PrivateText, winner: Contribution?) {
+  /// The record keeps the winner's answer if that is right, and else the first. `drafts` are right
+  /// as well, and need no key.
+  package init(
+    _ answers: [Answer], to prompt: PrivateText, winner: Contribution?,
+    accepting drafts: [Contribution] = []
+  ) {
     precondition(!answers.isEmpty, "a ground truth has an answer")
-    let values = answers.map { prompt.value(of: $0.key) }
+    let values = answers.map { prompt.value(of: $0.key) } + drafts.map(\.value)
     let main = values.firstIndex { $0 == winner?.value } ?? 0
     var seen: Set = [values[main]]
     let others = values.filter { seen.insert($0).inserted }
+    let answer = answers.indices.contains(main) ? answers[main] : answers[0]
+    ownValue = values[0]
     value = values[main]
     aliases = Array(others.prefix(OperationLimits.aliases.upperBound))
-    json = ["value": .string(answers[main].shown), "comparedAs": .string(answers[main].key)]
+    json = ["value": .string(answer.shown), "comparedAs": .string(answer.key)]
   }
 
   /// Returns the operation that declares it, without a text and a witness.

@@ -277,10 +277,7 @@ extension PanelHandler {
         [consultation.request.prompt] + drafts.map(\.text), of: consultation, allowsErased: true
       ).then {
         texts throws(APIProblem) in
-        let prompt = PanelPrompt(json: texts[0].json)
-        let accepted = try acceptedAnswers(
-          of: request, to: prompt, among: texts.dropFirst().map(\.json))
-        let stated = GroundTruth(accepted, to: texts[0], winner: consultation.winner)
+        let stated = try groundTruth(of: request, in: consultation, texts: texts)
         var text = PrivateText(stated.json.compact, salt: keyedHash("truth", id.bytes))
         var truth = stated.resolution(by: agent.agent)
         if let signed = try signedTruth(of: id) { (truth, text) = signed }
@@ -288,7 +285,11 @@ extension PanelHandler {
         truth.witness = consultation.encoded
         return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
           guard let existing = current.resolution else { return false }
-          guard existing.value == truth.value else {
+          // Before protocol version 9, the same request recorded the truth's own value.
+          let isRepeated =
+            existing.value == truth.value
+            || (request.aliases == nil && existing.value == stated.ownValue)
+          guard isRepeated else {
             throw APIProblem(.alreadyResolved, "the consultation has another ground truth")
           }
           return true
@@ -303,17 +304,28 @@ extension PanelHandler {
     }
   }
 
-  private func acceptedAnswers(
-    of request: TruthRequest, to prompt: PanelPrompt, among drafts: [JSONValue]
-  ) throws(APIProblem) -> [GroundTruth.Answer] {
+  /// `texts` has the prompt, and then the drafts that are not erased.
+  private func groundTruth(
+    of request: TruthRequest, in consultation: Consultation, texts: [PrivateText]
+  ) throws(APIProblem) -> GroundTruth {
     if request.aliases != nil {
       try backend.requireVersion(PanelComparison.protocolVersion, "a truth can have aliases")
     }
+    let prompt = PanelPrompt(json: texts[0].json)
     let shown = try request.answers.map { answer throws(APIProblem) in
       try prompt.read(value: answer).shown
     }
-    let keys = try prompt.keys(ofTruths: request.answers, among: drafts)
-    return zip(shown, keys).flatMap { shown, keys in keys.map { (shown, $0) } }
+    let keys = try prompt.keys(ofTruths: request.answers, among: texts.dropFirst().map(\.json))
+    let answers = zip(shown, keys).flatMap { shown, keys in keys.map { (shown, $0) } }
+    guard prompt.votesOnClosedFields || backend.protocolVersion >= PanelComparison.protocolVersion
+    else {
+      return GroundTruth([answers[0]], to: texts[0], winner: consultation.winner)
+    }
+    // The record tells whether a draft calls a tool, even if its text is erased.
+    let withoutCall = consultation.draftsForTruth.filter { $0.kind != .toolCall }
+    return GroundTruth(
+      answers, to: texts[0], winner: consultation.winner,
+      accepting: request.answers.contains(where: prompt.namesNoCall) ? withoutCall : [])
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {

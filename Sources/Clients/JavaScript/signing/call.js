@@ -11,7 +11,7 @@ import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./rec
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, scalar, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { acceptedKeys } from "./truths.js";
+import { acceptedKeys, aliasesVersion } from "./truths.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
 export { useErrorClass } from "./error.js";
@@ -371,9 +371,10 @@ export class SignedCall extends Reads {
     const winner = texts[name] ? [texts[name]] : [];
     const drafts = [...winner, ...Object.values(texts)].map(({ text }) => parsedExactly(text));
     const request = parsedExactly(prompt.text);
-    // Only a swarm that stores the settings of a comparison is known to accept aliases.
-    const hasAliases = request.swarm?.fieldVote || (await this.#storedComparison(requestOf(record, id).panel));
-    const [[comparedAs, value], ...others] = acceptedKeys(values, request, drafts, Boolean(hasAliases));
+    const plain = acceptedKeys(values, request, drafts, false);
+    const withAliases = acceptedKeys(values, request, drafts, true);
+    const hasAliases = withAliases.length > plain.length && (await this.#acceptsAliases(requestOf(record, id).panel));
+    const [[comparedAs, value], ...others] = hasAliases ? withAliases : plain;
     const main = { value, comparedAs };
     const aliases = others.map(([key]) => keyed(prompt, key));
     const fields = {
@@ -382,6 +383,14 @@ export class SignedCall extends Reads {
     };
     const text = await this.#private(main, slot);
     return this.#send({ ...fields, ...text, context: id, slot });
+  }
+
+  /** A panel's settings prove it. For a panel of release 0.9, a node's word must do.
+   * @param {string} panel */
+  async #acceptsAliases(panel) {
+    if (await this.#storedComparison(panel)) return true;
+    const head = await this.failingOver(() => this.evidence("/v1/ledger/head"));
+    return head.rules >= aliasesVersion;
   }
 
   /** @param {string} id @param {number} step */

@@ -7,6 +7,8 @@ import { byBytes, sortedJSON } from "./canonical.js";
 /** A value, and its enums and booleans in their places, or null if it has none.
  * `whole` is the object that pointers have selected it from.
  * @typedef {{data: any, closed: any, whole?: Part}} Part */
+/** When a decision leaves out the explanations of an object. If there is nothing else, they were asked for.
+ * @typedef {"never" | "unlessAlone" | "always"} Omission */
 
 // The fields that a draft's record has room for, beside its set of tools.
 const votedMax = 64;
@@ -107,27 +109,12 @@ class ClosedFields {
 }
 
 /** Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults.
- * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
-export function decision(data, schema, pointers) {
+ * @param {any} data @param {any} schema @param {string[]} pointers @param {Omission} omission @returns {any} */
+export function decision(data, schema, pointers, omission = "unlessAlone") {
   const root = isObject(schema) ? schema : {};
   const fields = selectedFields(data, schema, pointers);
   if (Object.keys(fields).length > 0) return fields;
-  return decided(data, root, { root, fillsNulls: false, omitsExplanations: true });
-}
-
-/** Returns the decision as it is compared with a ground truth, for which an omitted field equals null and `[]`.
- * @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
-export function gradedDecision(data, schema, pointers) {
-  const fields = selectedFields(data, schema, pointers, true);
-  return withoutEmptyFields(Object.keys(fields).length > 0 ? fields : decision(data, schema, []));
-}
-
-/** @param {any} data @returns {any} */
-export function withoutEmptyFields(data) {
-  if (Array.isArray(data)) return data.map(withoutEmptyFields);
-  if (!isObject(data)) return data;
-  const given = Object.entries(data).filter(([, value]) => !isEmpty(value));
-  return Object.fromEntries(given.map(([name, value]) => [name, withoutEmptyFields(value)]));
+  return decided(data, root, { root, fillsNulls: false, omission });
 }
 
 /** Returns the fields that the pointers select, by pointer.
@@ -135,7 +122,7 @@ export function withoutEmptyFields(data) {
 export function selectedFields(data, schema, pointers, fillsNulls = false) {
   if (pointers.length === 0) return {};
   const root = isObject(schema) ? schema : {};
-  return Object.fromEntries(selected(decided(data, root, { root, fillsNulls, omitsExplanations: false }), pointers));
+  return Object.fromEntries(selected(decided(data, root, { root, fillsNulls, omission: "never" }), pointers));
 }
 
 /** Returns a label for the arguments of each call, if the pointers select different verdicts but no identifier.
@@ -150,7 +137,7 @@ export function omittedLabels(calls, schema, pointers) {
 
 /** Returns the compared part of a value.
  * @param {any} value @param {any} schema
- * @param {{root: Fields, fillsNulls: boolean, omitsExplanations: boolean}} options @returns {any} */
+ * @param {{root: Fields, fillsNulls: boolean, omission: Omission}} options @returns {any} */
 function decided(value, schema, options, depth = 0) {
   const schemas = applicable([schema], value, options.root);
   if (Array.isArray(value)) {
@@ -163,9 +150,8 @@ function decided(value, schema, options, depth = 0) {
   const fields = { ...Object.fromEntries(nulls), ...defaultsOf(schemas), ...value };
   const explains = (/** @type {string} */ name) =>
     isWorkedSteps(name, fields) || (isExplanation(name, fields[name]) && !isEnumerated(rules.get(name), options.root));
-  const names = Object.keys(fields).filter((name) => !(options.omitsExplanations && explains(name)));
-  // If there are only explanations, they are what was asked for.
-  if (names.length === 0) return fields;
+  const names = Object.keys(fields).filter((name) => options.omission === "never" || !explains(name));
+  if (options.omission === "unlessAlone" && names.length === 0) return fields;
   return Object.fromEntries(names.map((name) => {
     const defaultsDepth = Object.hasOwn(value, name) ? depth : depth + 1;
     return [name, decided(fields[name], rules.get(name), options, defaultsDepth)];
@@ -332,8 +318,9 @@ function hasClosedPart(schemas, root) {
   return false;
 }
 
-/** @param {any} value */
-function isEmpty(value) {
+/** Whether a value says no more than an omitted field.
+ * @param {any} value */
+export function isEmpty(value) {
   return value === undefined || value === null || (Array.isArray(value) && value.length === 0);
 }
 
@@ -419,7 +406,7 @@ function member(value, name) {
 }
 
 /** @param {any} value */
-function isObject(value) {
+export function isObject(value) {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 

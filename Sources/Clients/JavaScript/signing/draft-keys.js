@@ -6,8 +6,6 @@ import { decision, omittedLabels, selectedFields } from "./closed-fields.js";
 import { utf8 } from "./crypto.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
-/** Returns the compared part of a value.
- * @typedef {(data: any, schema: any, pointers: string[]) => any} Decide */
 
 const fieldsBytesMax = 16 << 10;
 const fieldsDepthMax = 32;
@@ -25,7 +23,7 @@ export function comparedFields(prompt, draft) {
     : calls.map((call) => ({ data: call.arguments, schema: parametersOf(call, prompt) }));
   if (parts.length === 0 || !parts.every(({ data }) => isData(data))) return {};
   const decided = decision(parts[0].data, parts[0].schema, pointers);
-  const key = isOutput ? sortedJSON(decided) : callsKey(calls, prompt, decision);
+  const key = isOutput ? sortedJSON(decided) : callsKey(calls, prompt);
   if (escapedSurrogate.test(key)) return {};
   const names = parts.flatMap(({ data, schema }) => Object.keys(selectedFields(data, schema, pointers)));
   const unmatched = pointers.filter((pointer) => !names.includes(pointer.slice(1)));
@@ -44,14 +42,15 @@ export function imitationKey(draft) {
 }
 
 /** Returns the key of tool calls, in any order.
- * @param {Fields[]} calls @param {Fields} prompt @param {Decide} decide */
-export function callsKey(calls, prompt, decide) {
+ * @param {Fields[]} calls @param {Fields} prompt */
+function callsKey(calls, prompt) {
   const pointers = pointersOf(prompt);
   const keys = [...new Set(calls.map(({ name }) => name))].flatMap((tool) => {
     const schema = parametersOf({ name: tool }, prompt);
     const group = calls.filter(({ name }) => name === tool).map((call) => call.arguments);
     const labels = omittedLabels(group, schema, pointers);
-    return group.map((data, index) => `${labels?.[index] ?? ""}${tool}(${sortedJSON(decide(data, schema, pointers))})`);
+    const decisions = group.map((data) => sortedJSON(decision(data, schema, pointers)));
+    return decisions.map((text, index) => `${labels?.[index] ?? ""}${tool}(${text})`);
   });
   return keys.sort(byBytes).join(" ");
 }

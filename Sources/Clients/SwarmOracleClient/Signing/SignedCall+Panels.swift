@@ -176,11 +176,9 @@ extension SignedCall {
       accepted.append((value, keys.first(where: isWinner) ?? keys.first ?? value))
       spellings += keys.map { (value, $0) }
     }
-    // Only a swarm that stores the settings of a comparison is known to accept aliases.
-    let acceptsAliases =
-      try PrivateText.allowsFieldVote(prompt.json)
-      || storedComparison(of: record.request.panel) != nil
-    if acceptsAliases { accepted += spellings }
+    let acceptedKeys = Set(accepted.map(\.key))
+    let aliases = spellings.filter { !acceptedKeys.contains($0.key) }
+    if !aliases.isEmpty, try acceptsAliases(in: record.request.panel) { accepted += aliases }
     let stated = GroundTruth(accepted, to: prompt, winner: record.winner)
     let text = text(stated.json, slot.name)
     var truth = stated.resolution(by: try author)
@@ -188,6 +186,14 @@ extension SignedCall {
     return try write([
       Statement(operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)
     ]) { try verified(consultation: $0, id) }
+  }
+
+  /// A panel's settings prove that the swarm accepts aliases. For a panel of release 0.9, a node's
+  /// word must do.
+  private func acceptsAliases(in panel: String) throws -> Bool {
+    if try storedComparison(of: panel) != nil { return true }
+    let head = try failingOver { try evidence("/v1/ledger/head") }
+    return head["rules"]?.integer ?? 0 >= PanelComparison.protocolVersion
   }
 
   func contribute(to id: ConsultationID, step: String) throws -> JSONValue {

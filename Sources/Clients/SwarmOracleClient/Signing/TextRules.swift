@@ -59,10 +59,7 @@ package struct VerbatimRules: TextRules {
     }
     guard let first = parts.first, parts.allSatisfy({ isData($0.data) }) else { return nil }
     let decision = first.schema.decision(in: first.data, at: pointers)
-    let key =
-      calls.isEmpty
-      ? decision.compactText
-      : key(ofCalls: calls, for: prompt) { $0.decision(in: $1, at: pointers) }
+    let key = calls.isEmpty ? decision.compactText : key(ofCalls: calls, for: prompt)
     let unmatched = SchemaCheck.unmatched(pointers, in: parts)
     return draft.merging([
       "comparedAs": .string(key),
@@ -71,15 +68,12 @@ package struct VerbatimRules: TextRules {
     ])
   }
 
-  /// `decision` is given the schema and the arguments of each call.
-  func key(
-    ofCalls calls: [JSONValue], for prompt: JSONValue,
-    decision: (SchemaCheck, JSONValue) -> JSONValue
-  ) -> String {
+  private func key(ofCalls calls: [JSONValue], for prompt: JSONValue) -> String {
     let schema = { self.schema(of: $0, in: prompt) }
+    let pointers = pointers(of: prompt)
     return SchemaCheck.key(
-      ofCalls: calls, decision: { decision(schema($0), $0["arguments"] ?? [:]) },
-      labels: { SchemaCheck.omittedLabels(ofCalls: $0, at: pointers(of: prompt), schema: schema) })
+      ofCalls: calls, decision: { schema($0).decision(in: $0["arguments"] ?? [:], at: pointers) },
+      labels: { SchemaCheck.omittedLabels(ofCalls: $0, at: pointers, schema: schema) })
   }
 
   func isData(_ value: JSONValue) -> Bool { value.object != nil || value.array != nil }

@@ -21,14 +21,25 @@ extension VerbatimRules {
     if RequestKind(ofPrompt: prompt) == .tools, GroundTruth.namesNoCall(truth) {
       return drafts.filter { calls(of: $0).isEmpty }
     }
-    guard let stating = draft(stating: truth, prompt, among: drafts) else { return [] }
-    let expected = compared(stating, prompt)
+    let texts = drafts.filter { calls(of: $0).isEmpty }
+    let stating =
+      texts.first { $0["value"]?.string == truth } ?? texts.first { $0["content"]?.string == truth }
+    let data = JSONValue(parsing: truth)
+    let named = RequestKind(ofPrompt: prompt) == .tools ? data.flatMap(calls(in:)) : nil
+    let candidates = named == nil && stating != nil ? texts : drafts
+    let matcher = TruthMatcher(pointers: pointers(of: prompt)) { call, _ in
+      call["name"] == nil ? outputSchema(of: prompt) : schema(of: call, in: prompt)
+    }
+    let matches = matcher.matches(
+      of: [(truth, named ?? TruthMatcher.calls(ofOutput: data))],
+      among: candidates.map { callsOrOutput(of: $0, prompt) })[0]
     // A node gives a short text a value, and an SDK does not.
     let isText = { (draft: JSONValue) in
-      draft["content"]?.string == truth && draft["value"] == nil && draft["toolCalls"] == nil
+      key(of: draft) == stating.map(key(of:))
+        || (draft["content"]?.string == truth && draft["value"] == nil && calls(of: draft).isEmpty)
     }
-    let isCall = stating["toolCalls"] != nil
-    return drafts.filter { compared($0, prompt) == expected || (!isCall && isText($0)) }
+    return candidates.enumerated().filter { matches.contains($0) || (named == nil && isText($1)) }
+      .map(\.element)
   }
 
   /// Whether these rules have given a draft its key.
@@ -41,58 +52,14 @@ extension VerbatimRules {
     (draft["comparedAs"] ?? draft["content"])?.string ?? ""
   }
 
-  private func draft(stating truth: String, _ prompt: JSONValue, among drafts: [JSONValue])
-    -> JSONValue?
-  {
-    if RequestKind(ofPrompt: prompt) == .tools,
-      let calls = JSONValue(parsing: truth).flatMap(calls(in:))
-    {
-      let expected = compared(["toolCalls": .array(calls)], prompt)
-      return drafts.first { compared($0, prompt) == expected }
-    }
-    return drafts.first { $0["value"]?.string == truth }
-      ?? drafts.first { $0["content"]?.string == truth || hasDecision($0, truth, prompt) }
-  }
-
-  /// Returns what makes two drafts the same answer.
-  private func compared(_ draft: JSONValue, _ prompt: JSONValue) -> [String] {
+  /// A typed answer is compared as a whole.
+  private func callsOrOutput(of draft: JSONValue, _ prompt: JSONValue) -> TruthMatcher.Calls {
     let calls = calls(of: draft)
-    let pointers = pointers(of: prompt)
-    guard calls.isEmpty else {
-      return [
-        "calls", key(ofCalls: calls, for: prompt) { $0.gradedDecision(in: $1, at: pointers) },
-      ]
+    guard calls.isEmpty, RequestKind(ofPrompt: prompt) != .typed else { return calls }
+    let values = ["content", "value"].compactMap {
+      draft[$0]?.string.flatMap(JSONValue.init(parsing:))
     }
-    guard let output = output(of: draft, prompt) else { return ["key", key(of: draft)] }
-    return [
-      "output", outputSchema(of: prompt).gradedDecision(in: output, at: pointers).compactText,
-    ]
-  }
-
-  /// Whether a truth is a draft's output or arguments, or the value of their only compared field.
-  private func hasDecision(_ draft: JSONValue, _ truth: String, _ prompt: JSONValue) -> Bool {
-    let calls = calls(of: draft)
-    guard calls.count <= 1, let output = calls.first?["arguments"] ?? output(of: draft, prompt)
-    else { return false }
-    let schema = calls.isEmpty ? outputSchema(of: prompt) : schema(of: calls[0], in: prompt)
-    let pointers = pointers(of: prompt)
-    let data = JSONValue(parsing: truth) ?? .string(truth)
-    guard data.object == nil, let fields = schema.decision(in: output, at: pointers).object else {
-      let graded = { schema.gradedDecision(in: $0, at: pointers) }
-      return isData(data) && graded(data) == graded(output)
-    }
-    guard fields.count == 1 else { return false }
-    let value = fields[0].value
-    if value.bool != nil { return value.compactText == truth.lowercased() }
-    let graded = SchemaCheck.withoutEmptyFields
-    return value.string == truth || graded(value) == graded(data.normalized)
-  }
-
-  /// Returns the JSON object or list in a draft's text. A typed answer is compared as a whole.
-  private func output(of draft: JSONValue, _ prompt: JSONValue) -> JSONValue? {
-    guard RequestKind(ofPrompt: prompt) != .typed else { return nil }
-    return ["content", "value"].compactMap { draft[$0]?.string.flatMap(JSONValue.init(parsing:)) }
-      .first(where: isData)
+    return TruthMatcher.calls(ofOutput: values.first(where: isData))
   }
 
   /// Returns the calls of a draft, with their arguments parsed.

@@ -7,7 +7,7 @@ internal import Primitives
 internal import Replies
 internal import ServiceKit
 
-/// The keys by which drafts and the ground truth are compared. They never change a reply.
+/// The keys by which drafts are compared. They never change a reply.
 extension PanelPrompt {
   /// Whether it was asked under protocol version 8. Every node must derive the same keys for one
   /// consultation, also after an upgrade.
@@ -51,8 +51,7 @@ extension PanelPrompt {
     guard comparesDecisions else { return data.normalized }
     var schema = schema
     schema.omitsAnySteps = !votesOnClosedFields
-    return isGrading
-      ? schema.gradedDecision(in: data, at: pointers) : schema.decision(in: data, at: pointers)
+    return schema.decision(in: data, at: pointers)
   }
 
   /// Returns the enums and booleans of the decision, which are voted on first, each with its path.
@@ -112,124 +111,13 @@ extension PanelPrompt {
     )
   }
 
-  /// Returns the keys that each ground truth makes right, given the drafts with the winner first.
-  func keys(ofTruths truths: [String], among drafts: [JSONValue]) throws(APIProblem) -> [[String]] {
-    let winner = drafts.first ?? [:]
-    let grading = PanelPrompt(json: json, isGrading: true)
-    // Further keys become aliases, which earlier protocol versions lack.
-    let graded = votesOnClosedFields && form == nil ? drafts : []
-    let draftsByGradedKey = Dictionary(grouping: graded, by: grading.key(ofDraft:))
-    var tools: Set<String?> = []
-    let firstOfEachTool = graded.filter {
-      tools.insert($0["toolCalls"]?.array?.first?["name"]?.string).inserted
-    }
-    return try truths.map { truth throws(APIProblem) in
-      if comparesDecisions, form == nil, !callableTools.isEmpty, GroundTruth.namesNoCall(truth) {
-        return keysOfDraftsWithoutCall(drafts)
-      }
-      let exact = try key(ofTruth: truth, beside: winner)
-      // Arguments without a name are those of the winner's tool, or else of one that they match.
-      let isDrafted = drafts.contains { Self.storedKey(of: $0) == exact }
-      for draft in isDrafted ? [winner] : firstOfEachTool {
-        // Only the exact key decides whether a truth is valid.
-        guard let key = try? grading.key(ofTruth: truth, beside: draft),
-          let right = draftsByGradedKey[key]
-        else { continue }
-        return [exact] + right.compactMap(Self.storedKey)
-      }
-      return [exact]
-    }
-  }
-
-  private func keysOfDraftsWithoutCall(_ drafts: [JSONValue]) -> [String] {
-    let keys = drafts.filter { $0["toolCalls"]?.array?.first == nil }.compactMap(Self.storedKey)
-    return votesOnClosedFields && !keys.isEmpty ? keys : [keys.first ?? ""]
-  }
-
   static func storedKey(of draft: JSONValue) -> String? {
     (draft["comparedAs"] ?? draft["content"])?.string
-  }
-
-  /// Recomputes the key of a stored draft, since a signing member may not have normalized it.
-  private func key(ofDraft draft: JSONValue) -> String? {
-    // A signing member may call a tool that is not offered, which no truth does.
-    if let calls = try? calls(inTruth: draft["toolCalls"]) { return key(ofCalls: calls) }
-    guard draft["toolCalls"] == nil, let text = (draft["value"] ?? draft["content"])?.string else {
-      return nil
-    }
-    if let data = data(inText: text) { return decision(in: data, outputSchema).compactText }
-    let isShort = draft["value"] != nil || ContributionRequest.isShort(text)
-    let key = isShort ? key(ofShort: text) : text
-    return self.key(ofImitation: key) ?? key
-  }
-
-  /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
-  /// of its tool call, or the value of its only decision field.
-  private func key(ofTruth truth: String, beside draft: JSONValue) throws(APIProblem) -> String {
-    guard comparesDecisions, form == nil else {
-      return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
-    }
-    let call = draft["toolCalls"]?.array?.first
-    let parsed = JSONValue(parsing: truth)
-    if let calls = try calls(inTruth: parsed) {
-      try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
-      return key(ofCalls: calls)
-    }
-    if let call, parsed?.object != nil {
-      return key(ofCalls: [call.merging(["arguments": parsed])])
-    }
-    if !isGrading, Self.storedKey(of: draft) == truth { return truth }
-    let compared = comparedFields(of: draft)
-    guard parsed?.object == nil, call != nil || compared != nil else {
-      let key = try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
-      return self.key(ofImitation: key) ?? key
-    }
-    guard let fields = compared?.object, fields.count == 1,
-      let value = Self.value(truth, like: fields[0].value)
-    else {
-      throw APIProblem(
-        field: "value", rule: "format", "must be a JSON object with the compared fields")
-    }
-    let stated = JSONValue.object([JSONMember(key: fields[0].key, value: value)]).normalized
-    let decision = isGrading ? SchemaCheck.withoutEmptyFields(stated) : stated
-    guard let call else { return decision.compactText }
-    return SchemaCheck.key(ofCalls: [call], decision: { _ in decision }, labels: { _ in nil })
   }
 
   /// Returns another key for a text whose own could be that of a tool call.
   func key(ofImitation key: String) -> String? {
     votesOnClosedFields && kind == .tools ? SchemaCheck.key(ofImitation: key) : nil
-  }
-
-  /// Returns the decision of a draft with one call or object. A signed one may not list its fields.
-  private func comparedFields(of draft: JSONValue) -> JSONValue? {
-    if let fields = draft["fields"] { return fields }
-    if let calls = draft["toolCalls"]?.array {
-      return calls.count == 1 ? decision(inCall: calls[0]) : nil
-    }
-    guard votesOnClosedFields, wantsJSON, draft["value"] == nil,
-      let data = draft["content"]?.string.flatMap(data(inText:)), data.object != nil
-    else { return nil }
-    return decision(in: data, outputSchema)
-  }
-
-  /// Reads a truth that names tool calls, in a draft's form or OpenAI's; `nil` if it names none.
-  func calls(inTruth truth: JSONValue?) throws(APIProblem) -> [JSONValue]? {
-    let items = (truth.map { $0["tool_calls"]?.array ?? $0.array ?? [$0] } ?? []).map {
-      $0["function"] ?? $0
-    }
-    let isCall = { (item: JSONValue) in item["name"] != nil && item["arguments"] != nil }
-    guard !callableTools.isEmpty, !items.isEmpty, items.allSatisfy(isCall) else { return nil }
-    return try items.map { item throws(APIProblem) in
-      guard callableTools.contains(where: { $0["name"] == item["name"] }) else {
-        throw APIProblem(field: "value", rule: "choice", "calls a tool that is not offered")
-      }
-      // Some servers leave the arguments of a tool without parameters empty.
-      let arguments = item["arguments"]?.string.flatMap {
-        $0.isEmpty ? [:] : JSONValue(parsing: $0)
-      }
-      return item.merging(["arguments": arguments ?? item["arguments"]])
-    }
   }
 
   /// Returns the key of tool calls, in any order.
@@ -241,24 +129,9 @@ extension PanelPrompt {
 
   /// Returns the labels that the calls of one tool need in their keys. Approving A and rejecting B
   /// differs from the reverse, even if only the verdicts are compared.
-  private func omittedLabels(of group: [JSONValue], among count: Int) -> [String]? {
+  func omittedLabels(of group: [JSONValue], among count: Int) -> [String]? {
     guard votesOnClosedFields else { return nil }
     return SchemaCheck.omittedLabels(ofCalls: group, at: pointers) { schema(ofCall: $0, of: count) }
-  }
-
-  /// Rejects a truth whose calls lack a draft's labels, since it would grade every member wrong.
-  private func checkIdentifiers(of truth: [JSONValue], beside draft: [JSONValue]) throws(APIProblem)
-  {
-    for (name, group) in Dictionary(grouping: truth, by: { $0["name"]?.string }) {
-      let drafted = draft.filter { $0["name"]?.string == name }
-      let decisions = Set(group.map { decision(inCall: $0, of: truth.count).compactText })
-      guard decisions.count > 1, omittedLabels(of: drafted, among: draft.count) != nil,
-        omittedLabels(of: group, among: truth.count) == nil
-      else { continue }
-      throw APIProblem(
-        field: "value", rule: "format",
-        "must have the arguments that tell the calls of a tool apart")
-    }
   }
 
   func decision(inCall call: JSONValue, of count: Int = 1) -> JSONValue {
@@ -283,13 +156,6 @@ extension PanelPrompt {
     let rest = code[language.endIndex...]
     if count >= 3, let next = rest.first, next.isNewline { return String(rest).trimmed }
     return String(code).trimmed
-  }
-
-  /// Reads a text as a value of the same JSON type as another.
-  private static func value(_ text: String, like other: JSONValue) -> JSONValue? {
-    let parsed = JSONValue(parsing: other.bool == nil ? text : text.lowercased())
-    if other.string != nil { return parsed?.string == nil ? .string(text) : parsed }
-    return other.isNull ? parsed ?? .string(text) : parsed
   }
 
   private func key(ofShort text: String) -> String {

@@ -9,8 +9,6 @@ internal import ServiceKit
 struct PanelPrompt {
   /// The stored form. Members receive it without the field `swarm`.
   let json: JSONValue
-  /// Whether its keys are for the comparison with a ground truth, which ignores empty fields.
-  var isGrading = false
 
   /// The last message of the user.
   var question: String? {

@@ -22,7 +22,7 @@ from .reads import Reads, request_of, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, keyed, prose
 from .testimony import Testimony
-from .truths import accepted_keys
+from .truths import ALIASES_VERSION, accepted_keys
 from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, subject_id
 
 CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
@@ -328,10 +328,10 @@ class SignedCall(Reads):
         _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
         winner = [parsed(texts[name]["text"])] if name in texts else []
         request = json.loads(prompt["text"])
-        # Only a swarm that stores the settings of a comparison is known to accept aliases.
-        votes_on_fields = (request.get("swarm") or {}).get("fieldVote")
-        has_aliases = votes_on_fields or (yield from self._stored_comparison(request_of(record, subject)["panel"]))
-        accepted = accepted_keys(values, request, winner + drafts, has_aliases=bool(has_aliases))
+        accepted = accepted_keys(values, request, winner + drafts, has_aliases=False)
+        with_aliases = accepted_keys(values, request, winner + drafts, has_aliases=True)
+        if with_aliases != accepted and (yield from self._accepts_aliases(request_of(record, subject)["panel"])):
+            accepted = with_aliases
         compared, *others = accepted
         aliases = [keyed(prompt, key) for key in others]
         text = {"value": accepted[compared], "comparedAs": compared}
@@ -339,6 +339,13 @@ class SignedCall(Reads):
         fields |= {"tag": 95 if aliases else 41, "id": subject.hex, "agent": self.key.id, "witness": ""}
         fields["value"] = keyed(prompt, compared)
         return (yield from self._send([fields | {"context": subject.bytes, "slot": slot}]))
+
+    def _accepts_aliases(self, panel: str) -> Steps[bool]:
+        """A panel's settings prove it. For a panel of release 0.9, a node's word must do."""
+        if (yield from self._stored_comparison(panel)):
+            return True
+        head = yield from self.failing_over(lambda: self.evidence("/v1/ledger/head", None))
+        return bool(head.get("rules", 0) >= ALIASES_VERSION)
 
     def _contribute(self, subject: UUID, step: int) -> Steps[Fields]:
         task, context, needs_keys = yield from self.failing_over(lambda: self.task(subject, step))

@@ -47,25 +47,24 @@ def closed_fields(prompt: Fields, draft: Fields) -> list[str]:
     return fields.all()
 
 
-def decision(data: Any, schema: Any, pointers: list[str]) -> Any:
+class Omission(Enum):
+    """When a decision leaves out the explanations of an object. If there is nothing else, they were asked for."""
+
+    NEVER = auto()
+    UNLESS_ALONE = auto()
+    ALWAYS = auto()
+
+
+def decision(data: Any, schema: Any, pointers: list[str], omission: Omission = Omission.UNLESS_ALONE) -> Any:
     """Returns the fields that the pointers select, or else all but the explanations, with the schema's defaults."""
     root = schema if isinstance(schema, dict) else {}
     selected = selected_fields(data, schema, pointers)
-    return selected or _Decision(root, fills_nulls=False, omits_explanations=True).of(data, root)
+    return selected or _Decision(root, omission, fills_nulls=False).of(data, root)
 
 
-def graded_decision(data: Any, schema: Any, pointers: list[str]) -> Any:
-    """Returns the decision as it is compared with a ground truth, for which an omitted field equals null and `[]`."""
-    selected = selected_fields(data, schema, pointers, fills_nulls=True)
-    return without_empty_fields(selected or decision(data, schema, []))
-
-
-def without_empty_fields(data: Any) -> Any:
-    if isinstance(data, list):
-        return [*map(without_empty_fields, data)]
-    if not isinstance(data, dict):
-        return data
-    return {name: without_empty_fields(value) for name, value in data.items() if value not in (None, [])}
+def is_empty(value: Any) -> bool:
+    """Returns whether a value says no more than an omitted field."""
+    return value in (None, [])
 
 
 def selected_fields(data: Any, schema: Any, pointers: list[str], *, fills_nulls: bool = False) -> Fields:
@@ -73,7 +72,7 @@ def selected_fields(data: Any, schema: Any, pointers: list[str], *, fills_nulls:
     if not pointers:
         return {}
     root = schema if isinstance(schema, dict) else {}
-    return _selected(_Decision(root, fills_nulls, omits_explanations=False).of(data, root), pointers)
+    return _selected(_Decision(root, Omission.NEVER, fills_nulls).of(data, root), pointers)
 
 
 def omitted_labels(calls: list[Any], schema: Any, pointers: list[str]) -> list[str]:
@@ -89,8 +88,8 @@ class _Decision(NamedTuple):
     """The rules by which the compared part of a value is derived."""
 
     root: Fields
+    omission: Omission
     fills_nulls: bool
-    omits_explanations: bool
 
     def of(self, value: Any, schema: Any, depth: int = 0) -> Any:
         schemas = _applicable([schema], value, self.root)
@@ -102,11 +101,11 @@ class _Decision(NamedTuple):
         rules = {name: rule for branch in reversed(schemas) for name, rule in _properties(branch).items()}
         fields = (dict.fromkeys(rules) if self.fills_nulls else {}) | _defaults(schemas) | value
         names = [name for name in fields if not self._omits(name, fields, rules.get(name))]
-        # If there are only explanations, they are what was asked for.
-        return {name: self.of(fields[name], rules.get(name), depth + (name not in value)) for name in names} or fields
+        decided = {name: self.of(fields[name], rules.get(name), depth + (name not in value)) for name in names}
+        return fields if self.omission is Omission.UNLESS_ALONE and not decided else decided
 
     def _omits(self, name: str, fields: Fields, rule: Any) -> bool:
-        if not self.omits_explanations:
+        if self.omission is Omission.NEVER:
             return False
         return _is_worked_steps(name, fields) or (_is_explanation(name, fields[name]) and not self._is_enumerated(rule))
 
@@ -293,7 +292,7 @@ def _closed_part(value: Any, schemas: list[Any], root: Fields, *, omits_steps: b
 
     def field(name: str) -> Any:
         rules = _field_schemas(schemas, name)
-        if value.get(name) in (None, []):
+        if is_empty(value.get(name)):
             return [] if _has_closed_part(rules, root) else None
         return _closed_part(value[name], rules, root, omits_steps=omits_steps)
 

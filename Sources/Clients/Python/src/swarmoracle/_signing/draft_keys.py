@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Callable
 from typing import Any
 
 from .canonical import compact, parsed, sorted_json
@@ -14,9 +13,6 @@ from .wire import Fields
 FIELDS_BYTES_MAX = 16 << 10
 FIELDS_DEPTH_MAX = 32
 LONE_SURROGATE = re.compile("[\ud800-\udfff]")
-
-# Returns the compared part of a value, given its schema and the pointers.
-Decide = Callable[[Any, Any, list[str]], Any]
 
 
 def compared_fields(prompt: Fields, draft: Fields) -> Fields:
@@ -30,7 +26,7 @@ def compared_fields(prompt: Fields, draft: Fields) -> Fields:
     if not parts or not all(is_data(data) for data, _ in parts):
         return {}
     decided = decision(*parts[0], pointers)
-    key = calls_key(calls, prompt, decision) if calls else sorted_json(decided)
+    key = _calls_key(calls, prompt) if calls else sorted_json(decided)
     if LONE_SURROGATE.search(key):
         return {}
     compared: Fields = {"comparedAs": key}
@@ -48,7 +44,7 @@ def imitation_key(draft: Fields) -> Fields:
     return {"comparedAs": f"text {key}"} if str(key).endswith("})") else {}
 
 
-def calls_key(calls: list[Fields], prompt: Fields, decide: Decide) -> str:
+def _calls_key(calls: list[Fields], prompt: Fields) -> str:
     """Returns the key of tool calls, in any order."""
     pointers = pointers_of(prompt)
     keys = []
@@ -57,7 +53,7 @@ def calls_key(calls: list[Fields], prompt: Fields, decide: Decide) -> str:
         group = [call["arguments"] for call in calls if call["name"] == tool]
         labels = omitted_labels(group, schema, pointers) or [""] * len(group)
         for label, arguments in zip(labels, group, strict=True):
-            keys.append(f"{label}{tool}({sorted_json(decide(arguments, schema, pointers))})")
+            keys.append(f"{label}{tool}({sorted_json(decision(arguments, schema, pointers))})")
     return " ".join(sorted(keys))
 
 

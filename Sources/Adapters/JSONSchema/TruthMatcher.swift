@@ -1,0 +1,177 @@
+package import JSONText
+
+/// Finds the drafts whose structured output or tool calls state a ground truth. The Python and
+/// JavaScript SDKs find the same ones; `Tests/Vectors/truth-keys.json` checks that.
+///
+/// An omitted field equals `null` and an empty list, because a strict schema makes a model write
+/// out the fields that a data set omits.
+package struct TruthMatcher {
+  /// The tool calls of a reply. Structured output is one call without a name, and text has none.
+  package typealias Calls = [JSONValue]
+
+  /// A declared ground truth, and its calls if it is a whole reply.
+  package typealias Truth = (text: String, calls: Calls)
+
+  /// The compared forms of one call.
+  private struct Part {
+    let tool: String?
+    /// Tells the calls of one tool apart, if the selected fields do not.
+    let label: String
+    /// The fields at the pointers; `nil` if there are none.
+    var selection: String?
+    /// All fields, with the explanations that stand alone in their object.
+    var whole = ""
+    /// All fields but the explanations.
+    var verdict = ""
+    /// Whether the verdict was written with an empty field.
+    var hasEmptyField = false
+  }
+
+  private struct Draft {
+    let calls: Calls
+    let parts: [Part]
+    /// The compared field of a single call, if it has just one.
+    let onlyField: JSONMember?
+  }
+
+  private let pointers: [String]
+  private let schema: (_ call: JSONValue, _ callCount: Int) -> SchemaCheck
+
+  /// `schema` returns the check of the arguments of a call, given the number of calls in its reply.
+  package init(pointers: [String], schema: @escaping (JSONValue, Int) -> SchemaCheck) {
+    self.pointers = pointers
+    self.schema = schema
+  }
+
+  /// Returns structured output as calls; none unless it is an object or a list.
+  package static func calls(ofOutput data: JSONValue?) -> Calls {
+    data?.object != nil || data?.array != nil ? [.present(["arguments": data])] : []
+  }
+
+  /// Returns the indices of the right drafts for each truth. The winner is the first draft.
+  package func matches(of truths: [Truth], among replies: [Calls]) -> [[Int]] {
+    let drafts = replies.map {
+      Draft(calls: $0, parts: parts(of: $0), onlyField: onlyField(of: $0))
+    }
+    return truths.map { matches(of: $0, among: drafts) }
+  }
+
+  private func matches(of truth: Truth, among drafts: [Draft]) -> [Int] {
+    let isNamed = truth.calls.first?["name"] != nil
+    for reading in isNamed ? [truth.calls] : readings(of: truth, among: drafts) {
+      let expected = parts(of: reading)
+      let isBareValue = reading.first?["arguments"] != truth.calls.first?["arguments"]
+      let right = drafts.indices.filter {
+        Self.agree(expected, drafts[$0].parts, isBareValue: isBareValue)
+      }
+      if !right.isEmpty { return right }
+    }
+    return []
+  }
+
+  /// Returns the calls for which a truth without a tool's name may stand, in the drafts' order.
+  private func readings(of truth: Truth, among drafts: [Draft]) -> [Calls] {
+    let data = truth.calls.first?["arguments"] ?? JSONValue(parsing: truth.text)
+    // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
+    let winnerCallsTool = drafts.first?.calls.first?["name"] != nil
+    let selecting = Self.toolsWithSelection(in: drafts.flatMap(\.parts))
+    var seen: Set<String> = []
+    return drafts.compactMap { draft -> JSONValue? in
+      guard let call = draft.calls.first else { return nil }
+      let tool = call["name"]?.string
+      if data?.object != nil || (data?.array != nil && arguments(call).array != nil) {
+        let fits = tool == nil || (data?.object ?? []).allSatisfy { hasParameter($0.key, call) }
+        return fits ? .present(["name": call["name"], "arguments": data]) : nil
+      }
+      let omitsCompared = selecting.contains(tool) && draft.parts[0].selection == nil
+      guard let field = draft.onlyField, !omitsCompared, winnerCallsTool || tool == nil,
+        let stated = SchemaCheck.decision(stating: truth.text, for: field)
+      else { return nil }
+      return .present(["name": call["name"], "arguments": stated])
+    }.filter { seen.insert($0.compactText).inserted }.map { [$0] }
+  }
+
+  private func hasParameter(_ name: String, _ call: JSONValue) -> Bool {
+    arguments(call)[name] != nil || schema(call, 1).root["properties"]?[name] != nil
+  }
+
+  /// A call with no field at the pointers has omitted them if the other side has one. If neither
+  /// has, the calls are compared whole, or a misspelled pointer would make every draft right.
+  private static func agree(_ truth: [Part], _ draft: [Part], isBareValue: Bool) -> Bool {
+    guard truth.count == draft.count else { return false }
+    let tools = toolsWithSelection(in: truth + draft)
+    func key(_ parts: [Part], _ form: KeyPath<Part, String>) -> [[String]] {
+      parts.map { part in
+        let fields = part.selection ?? (tools.contains(part.tool) ? nil : part[keyPath: form])
+        return [part.tool ?? "", part.label, fields ?? "{}"]
+      }.sorted { $0.lexicographicallyPrecedes($1) }
+    }
+    let expected = key(truth, \.whole)
+    let given = key(draft, \.whole)
+    // An explanation does not stand alone if the other side shows that an empty field was omitted.
+    let mayOmitField = !isBareValue && draft.contains(where: \.hasEmptyField)
+    return expected == given || expected == key(draft, \.verdict)
+      || (mayOmitField && key(truth, \.verdict) == given)
+  }
+
+  private static func toolsWithSelection(in parts: [Part]) -> Set<String?> {
+    Set(parts.filter { $0.selection != nil }.map(\.tool))
+  }
+
+  private func parts(of calls: Calls) -> [Part] {
+    Dictionary(grouping: calls) { $0["name"]?.string }.flatMap { tool, group in
+      let check = schema(group[0], calls.count)
+      let labels = SchemaCheck.omittedLabels(ofCalls: group, at: pointers) { _ in check }
+      return group.indices.map { index in
+        part(arguments(group[index]), of: tool, label: labels?[index] ?? "", check)
+      }
+    }
+  }
+
+  private func part(_ data: JSONValue, of tool: String?, label: String, _ check: SchemaCheck)
+    -> Part
+  {
+    if let fields = selection(in: data, check) {
+      return Part(tool: tool, label: label, selection: fields.withoutEmptyFields.compactText)
+    }
+    let whole = check.decision(in: data, at: [])
+    var check = check
+    check.keepsLoneReasons = false
+    let written = check.decision(in: data, at: [])
+    let verdict = written.withoutEmptyFields
+    return Part(
+      tool: tool, label: label, whole: whole.withoutEmptyFields.compactText,
+      verdict: verdict.compactText, hasEmptyField: verdict != written)
+  }
+
+  /// Returns the fields at the pointers, with `null` for those that only the schema has.
+  private func selection(in data: JSONValue, _ check: SchemaCheck) -> JSONValue? {
+    // A result lists a nested field under its pointer, and a truth may be copied from there.
+    let paths = pointers.map { String($0.dropFirst()) }.filter { $0.contains(where: "/~".contains) }
+    if paths.contains(where: { data[$0] != nil }) { return data.normalized }
+    var check = check
+    check.fillsNulls = true
+    return check.fields(of: data, at: pointers)
+  }
+
+  private func onlyField(of calls: Calls) -> JSONMember? {
+    guard calls.count == 1 else { return nil }
+    let fields = schema(calls[0], 1).decision(in: arguments(calls[0]), at: pointers).object
+    return fields?.count == 1 ? fields?.first : nil
+  }
+
+  private func arguments(_ call: JSONValue) -> JSONValue { call["arguments"] ?? [:] }
+}
+
+extension JSONValue {
+  /// Whether it says no more than an omitted field.
+  var isEmptyField: Bool { isNull || self == [] }
+
+  /// The value without its empty fields, at any depth.
+  fileprivate var withoutEmptyFields: JSONValue {
+    if let array { return .array(array.map(\.withoutEmptyFields)) }
+    guard let object else { return self }
+    let given = object.filter { !$0.value.isEmptyField }
+    return .object(given.map { JSONMember(key: $0.key, value: $0.value.withoutEmptyFields) })
+  }
+}

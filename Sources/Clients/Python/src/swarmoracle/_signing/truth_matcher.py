@@ -1,0 +1,143 @@
+"""Finds the drafts whose structured output or tool calls state a ground truth, as a node does.
+
+A reply is a list of calls. Structured output is one call without a name, and text has none. An omitted field equals
+null and an empty list, because a strict schema makes a model write out the fields that a data set omits.
+"""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+from .canonical import parsed, sorted_json
+from .closed_fields import Omission, decision, is_empty, omitted_labels, selected_fields
+from .draft_keys import is_data, output_schema, parameters_of, pointers_of
+from .wire import Fields
+
+
+class _Part(NamedTuple):
+    """The compared forms of one call."""
+
+    tool: str
+    # Tells the calls of one tool apart, if the selected fields do not.
+    label: str
+    # The fields at the pointers, if there are any.
+    selection: str | None
+    # All fields, under each rule for explanations.
+    whole: dict[Omission, str]
+    # Whether a field other than an explanation was written empty.
+    has_empty_field: bool
+
+
+def calls_of_output(data: Any) -> list[Fields]:
+    return [{"name": "", "arguments": data}] if is_data(data) else []
+
+
+def matches(truth: str, stated: list[Fields], replies: list[list[Fields]], prompt: Fields) -> list[int]:
+    """Returns the indices of the right replies, the first of which is the winner. `stated` is the truth as a reply."""
+    drafts = [_parts(calls, prompt) for calls in replies]
+    is_named = any(call["name"] for call in stated)
+    for reading in [stated] if is_named else _readings(truth, replies, drafts, prompt):
+        expected = _parts(reading, prompt)
+        is_bare_value = not stated or reading[0]["arguments"] != stated[0]["arguments"]
+        if right := [index for index, parts in enumerate(drafts) if _agree(expected, parts, is_bare=is_bare_value)]:
+            return right
+    return []
+
+
+def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]], prompt: Fields) -> list[list[Fields]]:
+    """Returns the calls for which a truth without a tool's name may stand, in the order of the drafts."""
+    data = parsed(truth)
+    # Beside a reply in words, "Paris" is a short answer and not the argument of a search.
+    winner_calls_tool = any(call["name"] for calls in replies[:1] for call in calls)
+    selecting = _tools_with_selection([part for parts in drafts for part in parts])
+    readings = []
+    for (call, *others), parts in zip(filter(None, replies), filter(None, drafts), strict=True):
+        if isinstance(data, dict) or (isinstance(data, list) and isinstance(call["arguments"], list)):
+            names = data if call["name"] and isinstance(data, dict) else {}
+            if all(_has_parameter(name, call, prompt) for name in names):
+                readings.append([call | {"arguments": data}])
+            continue
+        decided = decision(call["arguments"], _schema(call, prompt), pointers_of(prompt))
+        has_one_field = not others and isinstance(decided, dict) and len(decided) == 1
+        omits_compared = call["name"] in selecting and not parts[0].selection
+        if has_one_field and not omits_compared and (winner_calls_tool or not call["name"]):
+            stated = {name: _value_like(value, truth) for name, value in decided.items()}
+            readings.append([call | {"arguments": stated}])
+    return readings
+
+
+def _has_parameter(name: str, call: Fields, prompt: Fields) -> bool:
+    schema = _schema(call, prompt)
+    declared = schema.get("properties") if isinstance(schema, dict) else None
+    return any(isinstance(names, dict) and name in names for names in (call["arguments"], declared))
+
+
+def _agree(truth: list[_Part], draft: list[_Part], *, is_bare: bool) -> bool:
+    """A call with no field at the pointers has omitted them if the other side has one.
+
+    If neither has, the calls are compared whole, or a misspelled pointer would make every draft right.
+    """
+    tools = _tools_with_selection(truth + draft)
+
+    def key(parts: list[_Part], omission: Omission) -> list[tuple[str, str, str]]:
+        return sorted(
+            (part.tool, part.label, part.selection or ("{}" if part.tool in tools else part.whole[omission]))
+            for part in parts
+        )
+
+    expected = key(truth, Omission.UNLESS_ALONE)
+    given = key(draft, Omission.UNLESS_ALONE)
+    # An explanation does not stand alone if the other side shows that an empty field was omitted.
+    may_omit_field = not is_bare and any(part.has_empty_field for part in draft)
+    truth_omits_field = may_omit_field and key(truth, Omission.ALWAYS) == given
+    return truth_omits_field or expected in (given, key(draft, Omission.ALWAYS))
+
+
+def _tools_with_selection(parts: list[_Part]) -> set[str]:
+    return {part.tool for part in parts if part.selection}
+
+
+def _parts(calls: list[Fields], prompt: Fields) -> list[_Part]:
+    pointers = pointers_of(prompt)
+    parts = []
+    for tool in {call["name"] for call in calls}:
+        schema = _schema({"name": tool}, prompt)
+        group = [call["arguments"] for call in calls if call["name"] == tool]
+        for label, data in zip(omitted_labels(group, schema, pointers) or [""] * len(group), group, strict=True):
+            fields = _selection(data, schema, pointers)
+            verdict = decision(data, schema, [], Omission.ALWAYS)
+            whole = {Omission.UNLESS_ALONE: _text(decision(data, schema, [])), Omission.ALWAYS: _text(verdict)}
+            has_empty_field = not fields and _text(verdict) != sorted_json(verdict)
+            parts.append(_Part(tool, label, _text(fields) if fields else None, whole, has_empty_field))
+    return parts
+
+
+def _selection(data: Any, schema: Any, pointers: list[str]) -> Fields:
+    """Returns the fields at the pointers, with null for those that only the schema has."""
+    # A result lists a nested field under its pointer, and a truth may be copied from there.
+    paths = [pointer[1:] for pointer in pointers if "/" in pointer[1:] or "~" in pointer]
+    if isinstance(data, dict) and any(path in data for path in paths):
+        return data
+    return selected_fields(data, schema, pointers, fills_nulls=True)
+
+
+def _schema(call: Fields, prompt: Fields) -> Any:
+    return parameters_of(call, prompt) if call["name"] else output_schema(prompt)
+
+
+def _text(data: Any) -> str:
+    return sorted_json(_without_empty_fields(data))
+
+
+def _value_like(other: Any, text: str) -> Any:
+    """Reads a text as a value of the same JSON type as another."""
+    value = parsed(text.lower() if isinstance(other, bool) else text)
+    return text if type(other) is str and type(value) is not str else value
+
+
+def _without_empty_fields(data: Any) -> Any:
+    if isinstance(data, list):
+        return [*map(_without_empty_fields, data)]
+    if not isinstance(data, dict):
+        return data
+    return {name: _without_empty_fields(value) for name, value in data.items() if not is_empty(value)}

@@ -1,0 +1,146 @@
+internal import JSONSchema
+internal import JSONText
+internal import PanelCore
+internal import Primitives
+internal import ServiceKit
+
+/// The keys of the drafts that a ground truth makes right.
+extension PanelPrompt {
+  /// Returns the keys for each truth, given the drafts with the winner first. The first key is the
+  /// truth's own, and the others are those of drafts that spell it differently.
+  func keys(ofTruths truths: [String], among drafts: [JSONValue]) throws(APIProblem) -> [[String]] {
+    let ownKeys = try truths.map { truth throws(APIProblem) in
+      namesNoCall(truth) ? nil : try key(ofTruth: truth, beside: drafts.first ?? [:])
+    }
+    guard form == nil else { return ownKeys.map { [$0 ?? ""] } }
+    let storedKeys = drafts.map(Self.storedKey)
+    let replies = drafts.map(calls(inDraft:))
+    let textKeys = zip(drafts, replies).map { $1.isEmpty ? key(ofText: $0) : nil }
+    let stated = zip(truths, ownKeys).map { truth, key -> TruthMatcher.Truth in
+      // A truth may be a draft's key, as a result shows it.
+      let drafted = key == truth ? storedKeys.firstIndex(of: key).map { replies[$0] } : nil
+      return (truth, drafted ?? calls(inTruthText: truth))
+    }
+    return zip(ownKeys, matcher.matches(of: stated, among: replies)).map { key, matches in
+      guard let key else { return keysOfDraftsWithoutCall(drafts) }
+      let textKey = storedKeys.firstIndex(of: key).flatMap { textKeys[$0] } ?? key
+      let right = drafts.indices.filter { matches.contains($0) || textKeys[$0] == textKey }
+      return [key] + right.compactMap { storedKeys[$0] }
+    }
+  }
+
+  /// Whether a truth accepts every reply that calls no tool.
+  func namesNoCall(_ truth: String) -> Bool {
+    comparesDecisions && form == nil && !callableTools.isEmpty && GroundTruth.namesNoCall(truth)
+  }
+
+  private func keysOfDraftsWithoutCall(_ drafts: [JSONValue]) -> [String] {
+    let keys = drafts.filter { $0["toolCalls"]?.array?.first == nil }.compactMap(Self.storedKey)
+    return keys.isEmpty ? [""] : keys
+  }
+
+  private var matcher: TruthMatcher {
+    TruthMatcher(pointers: pointers) { call, count in
+      var check = call["name"] == nil ? outputSchema : schema(ofCall: call, of: count)
+      check.omitsAnySteps = !votesOnClosedFields
+      return check
+    }
+  }
+
+  private func calls(inTruthText truth: String) -> TruthMatcher.Calls {
+    (try? calls(inTruth: JSONValue(parsing: truth)))
+      ?? TruthMatcher.calls(ofOutput: data(inText: truth))
+  }
+
+  private func calls(inDraft draft: JSONValue) -> TruthMatcher.Calls {
+    // A signing member may call a tool that is not offered, which no truth does.
+    if let calls = draft["toolCalls"] { return (try? self.calls(inTruth: calls)) ?? [] }
+    let text = (draft["value"] ?? draft["content"])?.string
+    return TruthMatcher.calls(ofOutput: text.flatMap(data(inText:)))
+  }
+
+  /// Recomputes the key of a stored text, since a signing member may not have normalized it.
+  private func key(ofText draft: JSONValue) -> String? {
+    guard draft["toolCalls"] == nil else { return nil }
+    let request = ContributionRequest(
+      content: draft["content"]?.string, value: draft["value"]?.string)
+    return (try? request.draft(for: self).1).flatMap(Self.storedKey)
+  }
+
+  /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
+  /// of its tool call, or the value of its only decision field.
+  private func key(ofTruth truth: String, beside draft: JSONValue) throws(APIProblem) -> String {
+    guard comparesDecisions, form == nil else {
+      return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
+    }
+    let call = draft["toolCalls"]?.array?.first
+    let parsed = JSONValue(parsing: truth)
+    if let calls = try calls(inTruth: parsed) {
+      try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
+      return key(ofCalls: calls)
+    }
+    if let call, parsed?.object != nil {
+      return key(ofCalls: [call.merging(["arguments": parsed])])
+    }
+    if Self.storedKey(of: draft) == truth { return truth }
+    let compared = comparedFields(of: draft)
+    guard parsed?.object == nil, call != nil || compared != nil else {
+      let key = try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
+      return self.key(ofImitation: key) ?? key
+    }
+    guard let fields = compared?.object, fields.count == 1,
+      let decision = SchemaCheck.decision(stating: truth, for: fields[0])
+    else {
+      throw APIProblem(
+        field: "value", rule: "format", "must be a JSON object with the compared fields")
+    }
+    guard let call else { return decision.compactText }
+    return SchemaCheck.key(ofCalls: [call], decision: { _ in decision }, labels: { _ in nil })
+  }
+
+  /// Returns the decision of a draft with one call or object. A signed one may not list its fields.
+  private func comparedFields(of draft: JSONValue) -> JSONValue? {
+    if let fields = draft["fields"] { return fields }
+    if let calls = draft["toolCalls"]?.array {
+      return calls.count == 1 ? decision(inCall: calls[0]) : nil
+    }
+    guard votesOnClosedFields, wantsJSON, draft["value"] == nil,
+      let data = draft["content"]?.string.flatMap(data(inText:)), data.object != nil
+    else { return nil }
+    return decision(in: data, outputSchema)
+  }
+
+  /// Reads a truth that names tool calls, in a draft's form or OpenAI's; `nil` if it names none.
+  func calls(inTruth truth: JSONValue?) throws(APIProblem) -> [JSONValue]? {
+    let items = (truth.map { $0["tool_calls"]?.array ?? $0.array ?? [$0] } ?? []).map {
+      $0["function"] ?? $0
+    }
+    let isCall = { (item: JSONValue) in item["name"] != nil && item["arguments"] != nil }
+    guard !callableTools.isEmpty, !items.isEmpty, items.allSatisfy(isCall) else { return nil }
+    return try items.map { item throws(APIProblem) in
+      guard callableTools.contains(where: { $0["name"] == item["name"] }) else {
+        throw APIProblem(field: "value", rule: "choice", "calls a tool that is not offered")
+      }
+      // Some servers leave the arguments of a tool without parameters empty.
+      let arguments = item["arguments"]?.string.flatMap {
+        $0.isEmpty ? [:] : JSONValue(parsing: $0)
+      }
+      return item.merging(["arguments": arguments ?? item["arguments"]])
+    }
+  }
+
+  /// Rejects a truth whose calls lack a draft's labels, since it would grade every member wrong.
+  private func checkIdentifiers(of truth: [JSONValue], beside draft: [JSONValue]) throws(APIProblem)
+  {
+    for (name, group) in Dictionary(grouping: truth, by: { $0["name"]?.string }) {
+      let drafted = draft.filter { $0["name"]?.string == name }
+      let decisions = Set(group.map { decision(inCall: $0, of: truth.count).compactText })
+      guard decisions.count > 1, omittedLabels(of: drafted, among: draft.count) != nil,
+        omittedLabels(of: group, among: truth.count) == nil
+      else { continue }
+      throw APIProblem(
+        field: "value", rule: "format",
+        "must have the arguments that tell the calls of a tool apart")
+    }
+  }
+}
