@@ -4,11 +4,13 @@ Tests/Clients/suite.sh EXECUTABLE signed [CLASS...]
 """
 
 import asyncio
+import contextlib
 import copy
 import json
 import os
 import re
 import shutil
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -128,6 +130,17 @@ class Case(unittest.TestCase):
             self.task(agent, consultation, 0)
             agent.consultations.contribute(consultation, 0, value=draft)
         return consultation
+
+    def grade_by_alias(self):
+        """Returns a consultation in which an alias makes the third member right."""
+        consultation = self.consult("Canberra", "Canberra", "Ngambri", decide="vote")
+        self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        self.asker.consultations.resolve(consultation, value="Canberra", aliases=["Ngambri"])
+        return consultation
+
+    def grades(self, consultation, urls=None):
+        members = self.client("asker", urls).consultations.get(consultation).raw["members"]
+        return [member.get("correct") for member in members]
 
     def task(self, agent, consultation, step):
         return eventually(lambda: agent.consultations.task(consultation, step), 10, swarmoracle.NotFound)
@@ -782,6 +795,28 @@ class Repair(Case):
             for question in *questions, pending:
                 self.assertEqual(self.client("asker", url).outcome(question).winner, "Canberra")
 
+    def test_hosts_regain_an_alias_whose_row_is_corrupt_or_lost(self):
+        consultation = self.grade_by_alias()
+
+        def await_grades(url):
+            eventually(lambda: self.grades(consultation, url) == [True] * 3, ignoring=SwarmOracleError)
+
+        faults = "UPDATE rows SET value = zeroblob(length(value))", "DELETE FROM rows"
+        for node, fault in enumerate(faults, 2):
+            url = self.cluster.urls[node - 1]
+            await_grades(url)
+            self.cluster.run("cluster", "stop", node)
+            home = self.home / f"node-{node}"
+            (file,) = home.glob("data/swarms/shared-*/**/ledger.db")
+            with contextlib.closing(sqlite3.connect(file)) as database, database:
+                self.assertEqual(database.execute(f"{fault} WHERE table_number = 160").rowcount, 1)
+            self.assertIn("finality/ledger: ", run(PROGRAM, "verify", home, status=1).stdout)
+            configuration = json.loads((home / "node.json").read_bytes())
+            (home / "node.json").write_text(json.dumps(configuration | {"scrubSeconds": 1}))
+            self.cluster.start(node)
+            eventually(lambda file=file: any(file.parent.glob("ledger.db.damaged-*")))
+            await_grades(url)
+
 
 class Raft(Case):
     def test_a_backup_restores_every_verdict_after_expiry_and_termination(self):
@@ -872,20 +907,31 @@ class Raft(Case):
         self.asker, *self.agents = map(self.client, names)
         return self.asker.outcome(self.settle()).winner
 
+    def recover(self, old, new):
+        """Terminates a swarm, recovers it under another name, and returns the new genesis."""
+        nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
+        self.cluster.run("swarm", "terminate", old, "--force")
+        for node in range(1, 5):
+            log = self.home / f"node-{node}/node.log"
+            eventually(lambda log=log: re.search(f"closed at this node.*{old}-", log.read_text()))
+        options = "--as", new, "--from", self.home, "--apply", "--admin", str(uuid.uuid4()), "--validators", nodes
+        for node in range(1, 5):
+            output = run(PROGRAM, "swarm", "recover", old, *options, "--dir", self.home / f"node-{node}").stderr
+        return re.search(r"\S+/genesis.json", output)[0]
+
+    def test_a_recovered_swarm_keeps_its_aliases_and_accepts_new_ones(self):
+        consultation = self.grade_by_alias()
+        eventually(lambda: all(self.grades(consultation, url) == [True] * 3 for url in self.cluster.urls))
+        self.assertEqual(self.decide_again(self.recover("shared", "second")), "Canberra")
+        self.assertEqual(self.grades(consultation), [True] * 3)
+        self.assertEqual(self.grades(self.grade_by_alias()), [True] * 3)
+
     def test_a_hidden_answer_survives_two_recoveries(self):
         question = self.asker.questions.ask(QUESTION, mode="bft").id
         for agent in self.agents[:2]:
             agent.answers.submit(question, value="Canberra")
-        nodes = ",".join(node["id"] for node in json.loads((self.home / "cluster.json").read_bytes())["nodes"])
-        for old, new in ("shared", "second"), ("second", "third"):
-            self.cluster.run("swarm", "terminate", old, "--force")
-            for node in range(1, 5):
-                log = self.home / f"node-{node}/node.log"
-                eventually(lambda log=log, old=old: re.search(f"closed at this node.*{old}-", log.read_text()))
-            options = "--as", new, "--from", self.home, "--apply", "--admin", str(uuid.uuid4()), "--validators", nodes
-            for node in range(1, 5):
-                output = run(PROGRAM, "swarm", "recover", old, *options, "--dir", self.home / f"node-{node}").stderr
-        genesis = re.search(r"\S+/genesis.json", output)[0]
+        self.recover("shared", "second")
+        genesis = self.recover("second", "third")
         run(PROGRAM, "signing-key", "update", self.home / "agent-3.key", "--genesis", genesis)
         self.client("agent-3").answers.submit(question, value="Canberra")
         self.assertTrue(self.client("agent-3").outcome(question).conclusive)
