@@ -116,6 +116,24 @@ class WithPeers(DiskCase):
     def test_encrypted(self):
         self.survive_all("4 --encrypt")
 
+    def test_lost_ledger_records_are_reported_and_repaired(self):
+        self.up("4")
+        self.until(lambda: self.send("GET", "/v1/ledger/head")["epoch"] > 1)
+        ledger = self.node / "data/finality/ledger/ledger.db"
+        for table, repairs_offline in ("epochs", False), ("epochs", True), ("cut", True), ("rows", True):
+            paths = self.write()
+            self.tool("verify swarm/node-1")
+            with contextlib.closing(sqlite3.connect(ledger)) as database, database:
+                database.execute(f"DELETE FROM {table}")
+            if table == "epochs":
+                self.assertIn("finality/ledger: epochs", self.tool("doctor swarm/node-1", status=1))
+            self.tool("cluster kill 1")
+            self.assertTrue(self.check(), table)
+            if repairs_offline:
+                self.tool("recover swarm/node-1 --apply")
+            self.tool("cluster start 1")
+            self.until(lambda paths=paths: not self.troubles() and all(self.send("GET", path) for path in paths))
+
 
 class DamagedBundles(DiskCase):
     """A repair keeps the ledger, and drops a damaged bundle and those that follow it."""

@@ -45,6 +45,7 @@ import Testing
     /// Commits a block that changes up to `count` rows.
     func commit(_ count: Int) throws {
       var transaction = LedgerTransaction.executing(builder.next())
+      if transaction.executed[0].height == 1 { transaction.epochs = [builder.firstEpoch] }
       var edits = SortedMap<Digest, TrieEdit>()
       var numbers: Set<Int64> = []
       for _ in 0..<count { numbers.insert(Int64(random.next() % 4_000)) }

@@ -73,9 +73,9 @@ extension LedgerDatabase {
         "SELECT coalesce(max(height), 0) FROM blocks") ?? 0)
   }
 
-  /// The findings of SQLite's integrity check, or else of a scrub and a comparison of the rows with
-  /// their root; none when the file is intact or missing. The node may be running.
-  /// `LedgerVerification` checks the certificates.
+  /// The findings of SQLite's integrity check, or else of a scrub and a search for lost records;
+  /// none when the file is intact or missing. The node may be running. `LedgerVerification` checks
+  /// the certificates.
   package static func findings(_ directory: String, tables: [TableSchema]) -> [String] {
     let file = LedgerSchema.database(in: directory)
     guard file.exists else { return [] }
@@ -106,7 +106,7 @@ extension LedgerDatabase {
       findings += try ledger.inTransaction { try scrub.step(ledger, limit: 1_000).findings }
     }
     guard findings.isEmpty else { return Array(findings.prefix(LedgerReport.findingsMax)) }
-    return try ledger.inTransaction { try ledger.rootFindings() }
+    return try ledger.inTransaction { try ledger.rootFindings() + ledger.lossFindings() }
   }
 
   private static func openFile(

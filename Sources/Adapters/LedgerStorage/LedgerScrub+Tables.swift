@@ -119,6 +119,20 @@ extension LedgerReads {
     return [LedgerFinding("executed", "\(executed.height)", "the rows do not match its root")]
   }
 
+  /// Checks that the records on which the executed state depends exist.
+  func lossFindings() throws -> [LedgerFinding] {
+    let lostLanes = try select("SELECT lane FROM advances EXCEPT SELECT lane FROM cut LIMIT 1", [])
+    var findings = lostLanes.map { LedgerFinding("cut", $0[0].name, "it is missing") }
+    // An epoch is stored when the block before it is executed.
+    guard let height = try executedTip()?.height else { return findings }
+    if let number = try (header(at: height + 1) ?? header(at: height))?.epoch,
+      try epoch(number) == nil
+    {
+      findings.append(LedgerFinding("epochs", "\(number)", "it is missing"))
+    }
+    return findings
+  }
+
   private func rowsMatch(tree: SparseMerkleTrie) throws -> Bool {
     var storedCount = 0
     var currentCount = 0

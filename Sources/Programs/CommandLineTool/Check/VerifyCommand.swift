@@ -56,10 +56,7 @@ enum VerifyCommand {
       isValid = isValid && check.isValid
       if arguments.wantsJSON { logs.append(check.json) } else { check.show(console) }
     }
-    let ledgerFindings = paths.flatMap { path in
-      let ledger = Files.resolve("finality/ledger", in: Files.parent(of: path))
-      return LedgerDatabase.findings(ledger, tables: Ledger.schemas).map { "\(ledger): \($0)" }
-    }
+    let ledgerFindings = paths.flatMap(VerifyCommand.ledgerFindings)
     let keyFindings = try paths.flatMap {
       try StoppedNode.corruptKeyFiles(in: Files.parent(of: $0))
     }.map { "\($0.path): \(StoppedNode.keyFinding)" }
@@ -84,6 +81,12 @@ enum VerifyCommand {
       console.write(all)
     }
     return isValid ? ExitStatus.success : ExitStatus.failure
+  }
+
+  /// Checks the ledger of the swarm whose lanes are at `path`.
+  static func ledgerFindings(_ path: String) -> [String] {
+    let ledger = Files.resolve("finality/ledger", in: Files.parent(of: path))
+    return LedgerDatabase.findings(ledger, tables: Ledger.schemas).map { "\(ledger): \($0)" }
   }
 
   /// Returns the Raft log directory next to a swarm's directory, if there is one.

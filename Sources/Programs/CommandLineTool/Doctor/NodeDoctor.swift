@@ -233,6 +233,7 @@ struct NodeDoctor {
       let findings =
         reports.flatMap(\.findings).map(\.description)
         + paths.compactMap(MemoryFilesCheck.init(swarm:)).flatMap(\.findings)
+        + paths.flatMap(VerifyCommand.ledgerFindings)
       let journals = try paths.flatMap {
         try StoppedNode.journalFindings(in: Files.parent(of: $0))
       }

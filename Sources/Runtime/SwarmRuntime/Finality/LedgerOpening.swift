@@ -95,6 +95,9 @@ struct LedgerOpening {
       throw LedgerCorruption(
         finding: "its rows do not match the root at height \(view.executed.height)")
     }
+    guard try view.reads.epochs().contains(where: { $0.parent.height <= ledger.height }) else {
+      throw LedgerCorruption(finding: "the epoch of height \(ledger.height) is missing")
+    }
     LedgerOpening.moveTree(of: &ledger, to: directory)
     return ledger
   }
