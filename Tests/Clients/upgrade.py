@@ -38,15 +38,15 @@ class Writer:
 
 
 class Jury:
-    """A panel whose consultation is decided before the upgrade, and graded after it."""
+    """A panel whose consultation has drafts that differ only by an empty field."""
 
     DRAFTS = '{"a":1,"b":null}', '{"a":1,"b":null}', '{"a":1}'
 
-    def __init__(self, asker, members):
+    def __init__(self, name, asker, members):
         self.asker = asker
-        asker.panels.put("jury", members=[member.agents.me().id for member in members], decide="vote")
+        asker.panels.put(name, members=[member.agents.me().id for member in members], decide="vote")
         chat = {"messages": [{"role": "user", "content": "JSON?"}], "response_format": {"type": "json_object"}}
-        self.id = asker.consultations.create(panel="jury", chat=chat, ask_everyone=True, wait_milliseconds=0).id
+        self.id = asker.consultations.create(panel=name, chat=chat, ask_everyone=True, wait_milliseconds=0).id
         for member, draft in zip(members, self.DRAFTS, strict=True):
             eventually(lambda member=member: member.consultations.task(self.id, 0), ignoring=SwarmOracleError)
             member.consultations.contribute(self.id, 0, value=draft)
@@ -65,7 +65,10 @@ class Upgrade(unittest.TestCase):
         writers = [Writer(self.cluster, swarm, n % 4 + 1, level) for n, (swarm, level) in enumerate(kinds)]
         pool, stop = self.enterContext(ThreadPoolExecutor(len(writers))), threading.Event()
         self.addCleanup(stop.set)
-        juries = self.juries()
+        self.cluster.run("swarm", "create", "court", "--signed")
+        juries = self.juries("later")
+        graded_juries = self.juries("earlier")
+        grades = [jury.grades() for jury in graded_juries]
         jobs = [pool.submit(writer.run, stop) for writer in writers]
 
         for node in NODES:
@@ -80,19 +83,19 @@ class Upgrade(unittest.TestCase):
             head = self.cluster.operator(swarm=swarm).ledger.head
             eventually(lambda head=head: head().rules >= 9)
         self.assertEqual([jury.grades() for jury in juries], [[True] * 3] * 2)
+        self.assertEqual([jury.grades() for jury in graded_juries], grades, "a repeated truth changes nothing")
         stop.set()
         for writer, job in zip(writers, jobs, strict=True):
             job.result()
             self.check(writer)
         print(f"{4 * sum(len(writer.written) for writer in writers)} writes were read back from each node")
 
-    def juries(self):
-        names = "foreman", "one", "two", "three"
-        self.cluster.run("swarm", "create", "court", "--signed")
-        keys = [self.cluster.operator(swarm="court").agents.register(name).signing_key for name in names]
+    def juries(self, name):
+        names = [f"{name}-{role}" for role in ("foreman", "one", "two", "three")]
+        keys = [self.cluster.operator(swarm="court").agents.register(agent).signing_key for agent in names]
         signing = [self.enterContext(SwarmOracle(self.cluster.urls, signing_key=key)) for key in keys]
-        plain = [self.cluster.agent(name, swarm="other") for name in names]
-        return [Jury(asker, members) for asker, *members in (signing, plain)]
+        plain = [self.cluster.agent(agent, swarm="other") for agent in names]
+        return [Jury(name, asker, members) for asker, *members in (signing, plain)]
 
     def await_progress(self, writers, jobs):
         goals = [len(writer.written) + 10 for writer in writers]

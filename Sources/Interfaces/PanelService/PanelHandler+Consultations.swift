@@ -285,10 +285,16 @@ extension PanelHandler {
         truth.witness = consultation.encoded
         return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
           guard let existing = current.resolution else { return false }
-          // Before protocol version 9, the same request recorded the truth's own value.
+          let drafted = current.drafts(before: 1).map(\.value)
+          let addsAlias = truth.aliases.contains {
+            drafted.contains($0) && !current.aliases.contains($0)
+          }
+          // Before protocol version 9, the same request recorded only the truth's own value.
+          let mayPredateAliases =
+            request.aliases == nil && !PanelPrompt(json: texts[0].json).votesOnClosedFields
           let isRepeated =
-            existing.value == truth.value
-            || (request.aliases == nil && existing.value == stated.ownValue)
+            (existing.value == truth.value && !addsAlias)
+            || (mayPredateAliases && existing.value == stated.ownValue)
           guard isRepeated else {
             throw APIProblem(.alreadyResolved, "the consultation has another ground truth")
           }

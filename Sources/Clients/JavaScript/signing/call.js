@@ -373,7 +373,9 @@ export class SignedCall extends Reads {
     const request = parsedExactly(prompt.text);
     const plain = acceptedKeys(values, request, drafts, false);
     const withAliases = acceptedKeys(values, request, drafts, true);
-    const hasAliases = withAliases.length > plain.length && (await this.#acceptsAliases(requestOf(record, id).panel));
+    // A retry must sign the same statement, also after an upgrade.
+    const hasAliases = withAliases.length > plain.length &&
+      this.key.remember(`aliases-${uuid(id)}`, await this.#acceptsAliases(requestOf(record, id).panel));
     const [[comparedAs, value], ...others] = hasAliases ? withAliases : plain;
     const main = { value, comparedAs };
     const aliases = others.map(([key]) => keyed(prompt, key));

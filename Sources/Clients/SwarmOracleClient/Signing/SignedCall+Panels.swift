@@ -178,7 +178,11 @@ extension SignedCall {
     }
     let acceptedKeys = Set(accepted.map(\.key))
     let aliases = spellings.filter { !acceptedKeys.contains($0.key) }
-    if !aliases.isEmpty, try acceptsAliases(in: record.request.panel) { accepted += aliases }
+    if !aliases.isEmpty {
+      // A retry must sign the same statement, also after an upgrade.
+      let isAccepted = JSONValue.bool(try acceptsAliases(in: record.request.panel))
+      if signer.remember(isAccepted, as: "aliases-\(id)").bool == true { accepted += aliases }
+    }
     let stated = GroundTruth(accepted, to: prompt, winner: record.winner)
     let text = text(stated.json, slot.name)
     var truth = stated.resolution(by: try author)

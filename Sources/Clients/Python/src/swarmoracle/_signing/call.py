@@ -330,8 +330,10 @@ class SignedCall(Reads):
         request = json.loads(prompt["text"])
         accepted = accepted_keys(values, request, winner + drafts, has_aliases=False)
         with_aliases = accepted_keys(values, request, winner + drafts, has_aliases=True)
-        if with_aliases != accepted and (yield from self._accepts_aliases(request_of(record, subject)["panel"])):
-            accepted = with_aliases
+        if with_aliases != accepted:
+            accepts_aliases = yield from self._accepts_aliases(request_of(record, subject)["panel"])
+            # A retry must sign the same statement, also after an upgrade.
+            accepted = with_aliases if self.key.remember(f"aliases-{subject}", accepts_aliases) else accepted
         compared, *others = accepted
         aliases = [keyed(prompt, key) for key in others]
         text = {"value": accepted[compared], "comparedAs": compared}
