@@ -182,10 +182,12 @@ struct PanelComparisonTests {
       (#"{"a":null}"#, nil, [#"{"reason":"None."}"#, #"{"a":null,"reason":"No."}"#, #"{"a":1}"#]),
       (
         #"{"reason":"Rain."}"#, nil,
-        [#"{"a":null,"reason":"It rains."}"#, #"{"reason":"Rain."}"#, #"{"reason":"Snow."}"#]
+        [#"{"a":null,"reason":"Rain."}"#, #"{"reason":"Rain."}"#, #"{"reason":"Snow."}"#]
       ),
       (#"{"a":null}"#, "/a", [#"{"b":1}"#, #"{"a":null,"b":2}"#, #"{"a":1}"#]),
       (#"{"b":1}"#, "/a", [#"{"b":1}"#, #"{"a":null,"b":2}"#, #"{"a":1,"b":1}"#]),
+      (#"{"v":1}"#, "/a", [#"{"a":{"v":1}}"#, #"{"a":{"v":1},"b":2}"#, #"{"a":null}"#]),
+      (#"{"reasons":[]}"#, nil, [#"{"reasons":[]}"#, "{}", #"{"reasons":["spam"]}"#]),
       (#"{"a":1}"#, "/typo", [#"{"a":1}"#, #"{"a":1,"b":null}"#, #"{"a":2}"#]),
     ] as [(String, String?, [String])])
   func `a truth matches omitted fields that no schema declares`(
@@ -199,6 +201,39 @@ struct PanelComparisonTests {
       Self.grades(panel.fixture.must(.put, path + "/truth", body.compactText)) == [
         true, true, false,
       ])
+  }
+
+  @Test func `a bare truth is no value of a field that is not compared`() throws {
+    let path = try ask(schema: #"{"properties":{"a":{},"b":{}}}"#, compare: ["/a"])
+    panel.replyAll(path, #"{"b":"no"}"#, #"{"b":"no"}"#, #"{"a":"no"}"#)
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"no"}"#)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
+  @Test(arguments: [#"[{"q":"Paris"}]"#, #"[{"q":"capital"}]"#, #"[{"q":"capital","n":1}]"#])
+  func `a short answer is right beside a winning tool call`(arguments: String) throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls(arguments)
+    panel.replyAll(path, call, call, "paris.")
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"Paris"}"#)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
+  @Test(arguments: [#"{"name":"f"}"#, #"[{"name":"f","parameters":{"a":1}}]"#])
+  func `a call without its arguments is refused as a truth`(truth: String) throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls(#"[{"a":1}]"#)
+    panel.replyAll(path, call, call, call)
+    let body: JSONValue = ["value": .string(truth)]
+    #expect(panel.fixture.send(.put, path + "/truth", body.compactText).status == 422)
+  }
+
+  @Test func `a second truth cannot add an alias`() {
+    let path = panel.ask(["text": "?", "askEveryone": .bool(true)])
+    panel.replyAll(path, "NYC", "Boston", "Boston")
+    panel.fixture.must(.put, path + "/truth", #"{"value":"Boston"}"#)
+    let second = panel.fixture.send(.put, path + "/truth", #"{"value":"Boston","aliases":["NYC"]}"#)
+    #expect(second.status == 409)
   }
 
   @Test func `an alias grades its members also where the truth is not shown`() throws {

@@ -2,6 +2,12 @@ package import JSONText
 
 /// Values derived with the help of a schema.
 extension SchemaCheck {
+  /// The condition under which a decision leaves out the explanations of an object. If there is
+  /// nothing else, they are what was asked for.
+  enum ReasonOmission: CaseIterable {
+    case unlessAlone, unlessOthersAreEmpty, always
+  }
+
   /// The last words of the names of fields that explain a decision.
   private static let explanatoryWords: Set<String> = [
     "reason", "reasons", "reasoning", "explanation", "explanations", "rationale", "justification",
@@ -87,8 +93,13 @@ extension SchemaCheck {
         key: member.key,
         value: decision(in: member.value, rule, omitsReasons: omitsReasons, depth: depth + 1))
     }
-    // If there are only reasons, they are what was asked for.
-    return .object(decisions.isEmpty && keepsLoneReasons ? fields : decisions)
+    let keepsReasons =
+      switch reasonOmission {
+      case .unlessAlone: decisions.isEmpty
+      case .unlessOthersAreEmpty: decisions.allSatisfy(\.value.isEmptyField)
+      case .always: false
+      }
+    return .object(keepsReasons ? fields : decisions)
   }
 
   /// Returns the enums and booleans of a value in their places; `nil` if it has none. A field for

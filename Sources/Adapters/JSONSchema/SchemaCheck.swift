@@ -21,8 +21,7 @@ package struct SchemaCheck {
   package var omitsAnySteps = false
   /// Whether a decision has `null` for each omitted field that has no default.
   var fillsNulls = false
-  /// Whether a decision keeps the explanations of an object that has no other field.
-  var keepsLoneReasons = true
+  var reasonOmission = ReasonOmission.unlessAlone
   private var patterns: [String: SchemaPattern?] = [:]
   /// The reason why the result is unreliable.
   private(set) var obstacle: String?

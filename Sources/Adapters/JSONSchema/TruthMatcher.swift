@@ -19,11 +19,9 @@ package struct TruthMatcher {
     let label: String
     /// The fields at the pointers; `nil` if there are none.
     var selection: String?
-    /// All fields, with the explanations that stand alone in their object.
-    var whole = ""
-    /// All fields but the explanations.
-    var verdict = ""
-    /// Whether the verdict was written with an empty field.
+    /// All fields, under each rule for explanations.
+    var whole: [SchemaCheck.ReasonOmission: String] = [:]
+    /// Whether a field other than an explanation is written out as empty.
     var hasEmptyField = false
   }
 
@@ -58,15 +56,14 @@ package struct TruthMatcher {
 
   private func matches(of truth: Truth, among drafts: [Draft]) -> [Int] {
     let isNamed = truth.calls.first?["name"] != nil
-    for reading in isNamed ? [truth.calls] : readings(of: truth, among: drafts) {
+    let readings = isNamed ? [truth.calls] : readings(of: truth, among: drafts)
+    let found = readings.flatMap { reading in
       let expected = parts(of: reading)
-      let isBareValue = reading.first?["arguments"] != truth.calls.first?["arguments"]
-      let right = drafts.indices.filter {
-        Self.agree(expected, drafts[$0].parts, isBareValue: isBareValue)
-      }
-      if !right.isEmpty { return right }
+      let right = drafts.indices.filter { Self.agree(expected, drafts[$0].parts) }
+      return right.map { (tool: reading[0]["name"], index: $0) }
     }
-    return []
+    // Calls of different tools are different answers, even with the same arguments.
+    return Set(found.filter { $0.tool == found[0].tool }.map(\.index)).sorted()
   }
 
   /// Returns the calls for which a truth without a tool's name may stand, in the drafts' order.
@@ -79,9 +76,8 @@ package struct TruthMatcher {
     return drafts.compactMap { draft -> JSONValue? in
       guard let call = draft.calls.first else { return nil }
       let tool = call["name"]?.string
-      if data?.object != nil || (data?.array != nil && arguments(call).array != nil) {
-        let fits = tool == nil || (data?.object ?? []).allSatisfy { hasParameter($0.key, call) }
-        return fits ? .present(["name": call["name"], "arguments": data]) : nil
+      if let data, mayBeArguments(data, of: call) {
+        return .present(["name": call["name"], "arguments": data])
       }
       let omitsCompared = selecting.contains(tool) && draft.parts[0].selection == nil
       guard let field = draft.onlyField, !omitsCompared, winnerCallsTool || tool == nil,
@@ -91,27 +87,35 @@ package struct TruthMatcher {
     }.filter { seen.insert($0.compactText).inserted }.map { [$0] }
   }
 
-  private func hasParameter(_ name: String, _ call: JSONValue) -> Bool {
-    arguments(call)[name] != nil || schema(call, 1).root["properties"]?[name] != nil
+  /// Whether data can be all the arguments of a call like this one, and not just one field's value.
+  private func mayBeArguments(_ data: JSONValue, of call: JSONValue) -> Bool {
+    guard let fields = data.object else { return data.array != nil && arguments(call).array != nil }
+    let check = schema(call, 1)
+    let isOutput = call["name"] == nil
+    if isOutput, pointers.isEmpty || selection(in: data, check, fillsNulls: false) != nil {
+      return true
+    }
+    return fields.allSatisfy {
+      (arguments(call)[$0.key] ?? check.root["properties"]?[$0.key]) != nil
+    }
   }
 
   /// A call with no field at the pointers has omitted them if the other side has one. If neither
   /// has, the calls are compared whole, or a misspelled pointer would make every draft right.
-  private static func agree(_ truth: [Part], _ draft: [Part], isBareValue: Bool) -> Bool {
+  private static func agree(_ truth: [Part], _ draft: [Part]) -> Bool {
     guard truth.count == draft.count else { return false }
     let tools = toolsWithSelection(in: truth + draft)
-    func key(_ parts: [Part], _ form: KeyPath<Part, String>) -> [[String]] {
+    func key(_ parts: [Part], _ omission: SchemaCheck.ReasonOmission) -> [[String]] {
       parts.map { part in
-        let fields = part.selection ?? (tools.contains(part.tool) ? nil : part[keyPath: form])
+        let fields = part.selection ?? (tools.contains(part.tool) ? nil : part.whole[omission])
         return [part.tool ?? "", part.label, fields ?? "{}"]
       }.sorted { $0.lexicographicallyPrecedes($1) }
     }
-    let expected = key(truth, \.whole)
-    let given = key(draft, \.whole)
-    // An explanation does not stand alone if the other side shows that an empty field was omitted.
-    let mayOmitField = !isBareValue && draft.contains(where: \.hasEmptyField)
-    return expected == given || expected == key(draft, \.verdict)
-      || (mayOmitField && key(truth, \.verdict) == given)
+    // The truth decides whether explanations count: they do where it has nothing else.
+    let expected = key(truth, .unlessAlone)
+    let hasEmptyField = truth.contains(where: \.hasEmptyField)
+    return expected == key(draft, .unlessAlone)
+      || expected == key(draft, hasEmptyField ? .always : .unlessOthersAreEmpty)
   }
 
   private static func toolsWithSelection(in parts: [Part]) -> Set<String?> {
@@ -134,29 +138,36 @@ package struct TruthMatcher {
     if let fields = selection(in: data, check) {
       return Part(tool: tool, label: label, selection: fields.withoutEmptyFields.compactText)
     }
-    let whole = check.decision(in: data, at: [])
-    var check = check
-    check.keepsLoneReasons = false
-    let written = check.decision(in: data, at: [])
-    let verdict = written.withoutEmptyFields
-    return Part(
-      tool: tool, label: label, whole: whole.withoutEmptyFields.compactText,
-      verdict: verdict.compactText, hasEmptyField: verdict != written)
+    var part = Part(tool: tool, label: label)
+    for omission in SchemaCheck.ReasonOmission.allCases {
+      var check = check
+      check.reasonOmission = omission
+      let decision = check.decision(in: data, at: [])
+      let given = decision.withoutEmptyFields
+      part.whole[omission] = given.compactText
+      if omission == .always { part.hasEmptyField = given != decision }
+    }
+    return part
   }
 
-  /// Returns the fields at the pointers, with `null` for those that only the schema has.
-  private func selection(in data: JSONValue, _ check: SchemaCheck) -> JSONValue? {
+  /// Returns the fields at the pointers, by default with `null` for those that only the schema has.
+  private func selection(in data: JSONValue, _ check: SchemaCheck, fillsNulls: Bool = true)
+    -> JSONValue?
+  {
     // A result lists a nested field under its pointer, and a truth may be copied from there.
     let paths = pointers.map { String($0.dropFirst()) }.filter { $0.contains(where: "/~".contains) }
     if paths.contains(where: { data[$0] != nil }) { return data.normalized }
     var check = check
-    check.fillsNulls = true
+    check.fillsNulls = fillsNulls
     return check.fields(of: data, at: pointers)
   }
 
   private func onlyField(of calls: Calls) -> JSONMember? {
     guard calls.count == 1 else { return nil }
-    let fields = schema(calls[0], 1).decision(in: arguments(calls[0]), at: pointers).object
+    let check = schema(calls[0], 1)
+    let data = arguments(calls[0])
+    let given = check.fields(of: data, at: pointers)
+    let fields = (given ?? selection(in: data, check) ?? check.decision(in: data, at: [])).object
     return fields?.count == 1 ? fields?.first : nil
   }
 

@@ -8,7 +8,7 @@ import { byBytes, sortedJSON } from "./canonical.js";
  * `whole` is the object that pointers have selected it from.
  * @typedef {{data: any, closed: any, whole?: Part}} Part */
 /** When a decision leaves out the explanations of an object. If there is nothing else, they were asked for.
- * @typedef {"never" | "unlessAlone" | "always"} Omission */
+ * @typedef {"never" | "unlessAlone" | "unlessOthersAreEmpty" | "always"} Omission */
 
 // The fields that a draft's record has room for, beside its set of tools.
 const votedMax = 64;
@@ -152,6 +152,7 @@ function decided(value, schema, options, depth = 0) {
     isWorkedSteps(name, fields) || (isExplanation(name, fields[name]) && !isEnumerated(rules.get(name), options.root));
   const names = Object.keys(fields).filter((name) => options.omission === "never" || !explains(name));
   if (options.omission === "unlessAlone" && names.length === 0) return fields;
+  if (options.omission === "unlessOthersAreEmpty" && names.every((name) => isEmpty(fields[name]))) return fields;
   return Object.fromEntries(names.map((name) => {
     const defaultsDepth = Object.hasOwn(value, name) ? depth : depth + 1;
     return [name, decided(fields[name], rules.get(name), options, defaultsDepth)];

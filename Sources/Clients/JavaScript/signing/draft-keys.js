@@ -62,7 +62,8 @@ export function callsIn(data) {
   const areCalls = calls.length > 0 && calls.every((call) => typeof call?.name === "string" && "arguments" in call);
   if (!areCalls) return undefined;
   // Some servers leave the arguments of a tool without parameters empty.
-  return calls.map(({ name, arguments: given }) => ({ name, arguments: given === "" ? {} : parsedExactly(given) }));
+  const read = (/** @type {any} */ given) => (given === "" || given === null ? {} : parsedExactly(given));
+  return calls.map(({ name, arguments: given }) => ({ name, arguments: read(given) }));
 }
 
 /** @param {any} value */

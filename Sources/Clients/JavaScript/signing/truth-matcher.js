@@ -10,10 +10,13 @@ import { isData, outputSchema, parametersOf, pointersOf } from "./draft-keys.js"
 
 /** @typedef {import("./wire.js").Fields} Fields */
 /** The compared forms of one call. `label` tells the calls of one tool apart, if the selected fields do not.
- * `selection` has the fields at the pointers, if there are any. `verdict` has all fields but the explanations, and
- * `whole` also those that stand alone in their object. `hasEmptyField` is about the verdict as it was written.
- * @typedef {{tool: string, label: string, selection?: string, whole: string, verdict: string,
- *   hasEmptyField: boolean}} Part */
+ * `selection` has the fields at the pointers, if there are any, and `whole` all fields under each rule for
+ * explanations. `hasEmptyField` is whether a field other than an explanation is written out as empty.
+ * @typedef {{tool: string, label: string, selection?: string, whole: Fields, hasEmptyField: boolean}} Part */
+/** @typedef {import("./closed-fields.js").Omission} Omission */
+
+/** @type {Omission[]} */
+const omissions = ["unlessAlone", "unlessOthersAreEmpty", "always"];
 
 /** @param {any} data @returns {Fields[]} */
 export function callsOfOutput(data) {
@@ -24,13 +27,14 @@ export function callsOfOutput(data) {
  * @param {string} truth @param {Fields[]} stated @param {Fields[][]} replies @param {Fields} prompt */
 export function matches(truth, stated, replies, prompt) {
   const drafts = replies.map((calls) => partsOf(calls, prompt));
-  for (const reading of stated[0]?.name ? [stated] : readingsOf(truth, replies, drafts, prompt)) {
+  const readings = stated[0]?.name ? [stated] : readingsOf(truth, replies, drafts, prompt);
+  const found = readings.flatMap((reading) => {
     const expected = partsOf(reading, prompt);
-    const isBareValue = sortedJSON(reading[0].arguments) !== sortedJSON(stated[0]?.arguments ?? null);
-    const right = [...drafts.keys()].filter((index) => agree(expected, drafts[index], isBareValue));
-    if (right.length > 0) return right;
-  }
-  return [];
+    const right = [...drafts.keys()].filter((index) => agree(expected, drafts[index]));
+    return right.map((index) => ({ tool: reading[0].name, index }));
+  });
+  // Calls of different tools are different answers, even with the same arguments.
+  return [...new Set(found.filter(({ tool }) => tool === found[0].tool).map(({ index }) => index))];
 }
 
 /** Returns the calls for which a truth without a tool's name may stand, in the order of the drafts.
@@ -43,11 +47,8 @@ function readingsOf(truth, replies, drafts, prompt) {
   const selecting = toolsWithSelection(drafts.flat());
   return replies.flatMap(([call, ...others], index) => {
     if (!call) return [];
-    if (isObject(data) || (Array.isArray(data) && Array.isArray(call.arguments))) {
-      const names = call.name && isObject(data) ? Object.keys(data) : [];
-      return names.every((name) => hasParameter(name, call, prompt)) ? [[{ ...call, arguments: data }]] : [];
-    }
-    const decided = decision(call.arguments, schemaOf(call.name, prompt), pointersOf(prompt));
+    if (mayBeArguments(data, call, prompt)) return [[{ ...call, arguments: data }]];
+    const decided = compared(call.arguments, schemaOf(call.name, prompt), pointersOf(prompt));
     const fields = others.length === 0 && isObject(decided) ? Object.entries(decided) : [];
     const omitsCompared = selecting.includes(call.name) && !drafts[index][0].selection;
     if (fields.length !== 1 || omitsCompared || (call.name && !winnerCallsTool)) return [];
@@ -56,25 +57,34 @@ function readingsOf(truth, replies, drafts, prompt) {
   });
 }
 
-/** @param {string} name @param {Fields} call @param {Fields} prompt */
-function hasParameter(name, call, prompt) {
-  const declared = parametersOf(call, prompt)?.properties;
-  return [call.arguments, declared].some((names) => isObject(names) && Object.hasOwn(names, name));
+/** Returns whether data can be all the arguments of a call like this one, and not just one field's value.
+ * @param {any} data @param {Fields} call @param {Fields} prompt */
+function mayBeArguments(data, call, prompt) {
+  if (!isObject(data)) return Array.isArray(data) && Array.isArray(call.arguments);
+  const schema = schemaOf(call.name, prompt);
+  const pointers = pointersOf(prompt);
+  if (!call.name && (pointers.length === 0 || selectionOf(data, schema, pointers, false))) return true;
+  const known = [call.arguments, schema?.properties].filter(isObject).flatMap(Object.keys);
+  return Object.keys(data).every((name) => known.includes(name));
+}
+
+/** @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
+function compared(data, schema, pointers) {
+  const given = selectionOf(data, schema, pointers, false);
+  return given ?? selectionOf(data, schema, pointers, true) ?? decision(data, schema, []);
 }
 
 /** A call with no field at the pointers has omitted them if the other side has one. If neither has, the calls are
  * compared whole, or a misspelled pointer would make every draft right.
- * @param {Part[]} truth @param {Part[]} draft @param {boolean} isBareValue */
-function agree(truth, draft, isBareValue) {
+ * @param {Part[]} truth @param {Part[]} draft */
+function agree(truth, draft) {
   const tools = toolsWithSelection([...truth, ...draft]);
-  const key = (/** @type {Part[]} */ parts, /** @type {"whole" | "verdict"} */ form) => parts
-    .map((part) => [part.tool, part.label, part.selection ?? (tools.includes(part.tool) ? "{}" : part[form])])
+  const key = (/** @type {Part[]} */ parts, /** @type {Omission} */ rule) => parts
+    .map(({ tool, label, selection, whole }) => [tool, label, selection ?? (tools.includes(tool) ? "{}" : whole[rule])])
     .map((texts) => JSON.stringify(texts)).sort().join();
-  const expected = key(truth, "whole");
-  const given = key(draft, "whole");
-  // An explanation does not stand alone if the other side shows that an empty field was omitted.
-  const mayOmitField = !isBareValue && draft.some((part) => part.hasEmptyField);
-  return [given, key(draft, "verdict")].includes(expected) || (mayOmitField && key(truth, "verdict") === given);
+  // The truth decides whether explanations count: they do where it has nothing else.
+  const omission = truth.some((part) => part.hasEmptyField) ? "always" : "unlessOthersAreEmpty";
+  return [key(draft, "unlessAlone"), key(draft, omission)].includes(key(truth, "unlessAlone"));
 }
 
 /** @param {Part[]} parts */
@@ -91,24 +101,23 @@ function partsOf(calls, prompt) {
     const group = calls.filter(({ name }) => name === tool).map((call) => call.arguments);
     const labels = omittedLabels(group, schema, pointers);
     return group.map((data, index) => {
-      const fields = selectionOf(data, schema, pointers);
-      const selection = Object.keys(fields).length > 0 ? textOf(fields) : undefined;
-      const whole = textOf(decision(data, schema, []));
-      const written = decision(data, schema, [], "always");
-      const verdict = textOf(written);
-      const hasEmptyField = !selection && verdict !== sortedJSON(written);
-      return { tool, label: labels?.[index] ?? "", selection, whole, verdict, hasEmptyField };
+      const fields = selectionOf(data, schema, pointers, true);
+      const whole = Object.fromEntries(omissions.map((rule) => [rule, textOf(decision(data, schema, [], rule))]));
+      const hasEmptyField = !fields && whole.always !== sortedJSON(decision(data, schema, [], "always"));
+      return { tool, label: labels?.[index] ?? "", selection: fields && textOf(fields), whole, hasEmptyField };
     });
   });
 }
 
-/** Returns the fields at the pointers, with null for those that only the schema has.
- * @param {any} data @param {any} schema @param {string[]} pointers @returns {Fields} */
-function selectionOf(data, schema, pointers) {
+/** Returns the fields at the pointers, if there are any. `fillsNulls` adds those that only the schema has.
+ * @param {any} data @param {any} schema @param {string[]} pointers @param {boolean} fillsNulls
+ * @returns {Fields | undefined} */
+function selectionOf(data, schema, pointers, fillsNulls) {
   // A result lists a nested field under its pointer, and a truth may be copied from there.
   const paths = pointers.map((pointer) => pointer.slice(1)).filter((path) => /[/~]/.test(path));
   if (isObject(data) && paths.some((path) => Object.hasOwn(data, path))) return data;
-  return selectedFields(data, schema, pointers, true);
+  const fields = selectedFields(data, schema, pointers, fillsNulls);
+  return Object.keys(fields).length > 0 ? fields : undefined;
 }
 
 /** @param {string} tool @param {Fields} prompt */

@@ -43,11 +43,13 @@ export function truthKeys(truth, prompt, stored) {
   const texts = drafts.filter((draft) => !callsIn(draft.toolCalls));
   const stating = texts.find(({ value }) => value === truth) ?? texts.find(({ content }) => content === truth);
   const named = requestKind(prompt) === requestKinds.tools ? callsIn(parsedExactly(truth)) : undefined;
-  const candidates = stating && !named ? texts : drafts;
+  // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
+  const candidates = stating && !isData(parsedExactly(truth)) ? texts : drafts;
   const replies = candidates.map((draft) => callsOrOutput(draft, prompt));
   const right = matches(truth, named ?? callsOfOutput(parsedExactly(truth)), replies, prompt);
+  const mayBeText = !named && right.every((index) => texts.includes(candidates[index]));
   const isStating = (/** @type {Fields} */ draft) =>
-    stating && !named && (keyOf(draft) === keyOf(stating) || isText(draft, truth));
+    stating && mayBeText && texts.includes(draft) && (keyOf(draft) === keyOf(stating) || isText(draft, truth));
   return [...new Set(candidates.filter((draft, index) => right.includes(index) || isStating(draft)).map(keyOf))];
 }
 

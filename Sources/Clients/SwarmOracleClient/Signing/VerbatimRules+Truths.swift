@@ -26,20 +26,21 @@ extension VerbatimRules {
       texts.first { $0["value"]?.string == truth } ?? texts.first { $0["content"]?.string == truth }
     let data = JSONValue(parsing: truth)
     let named = RequestKind(ofPrompt: prompt) == .tools ? data.flatMap(calls(in:)) : nil
-    let candidates = named == nil && stating != nil ? texts : drafts
+    // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
+    let candidates = stating != nil && data.map(isData) != true ? texts : drafts
     let matcher = TruthMatcher(pointers: pointers(of: prompt)) { call, _ in
       call["name"] == nil ? outputSchema(of: prompt) : schema(of: call, in: prompt)
     }
     let matches = matcher.matches(
       of: [(truth, named ?? TruthMatcher.calls(ofOutput: data))],
       among: candidates.map { callsOrOutput(of: $0, prompt) })[0]
+    let mayBeText = named == nil && matches.allSatisfy { texts.contains(candidates[$0]) }
     // A node gives a short text a value, and an SDK does not.
-    let isText = { (draft: JSONValue) in
-      key(of: draft) == stating.map(key(of:))
-        || (draft["content"]?.string == truth && draft["value"] == nil && calls(of: draft).isEmpty)
+    let same = texts.filter {
+      key(of: $0) == stating.map(key(of:)) || ($0["content"]?.string == truth && $0["value"] == nil)
     }
-    return candidates.enumerated().filter { matches.contains($0) || (named == nil && isText($1)) }
-      .map(\.element)
+    return candidates.enumerated()
+      .filter { matches.contains($0) || (mayBeText && same.contains($1)) }.map(\.element)
   }
 
   /// Whether these rules have given a draft its key.
@@ -74,7 +75,8 @@ extension VerbatimRules {
       let call = item["function"] ?? item
       guard let name = call["name"], let arguments = call["arguments"] else { return nil }
       // Some servers leave the arguments of a tool without parameters empty.
-      let parsed = arguments == "" ? [:] : arguments.string.flatMap(JSONValue.init(parsing:))
+      let isEmpty = arguments == "" || arguments.isNull
+      let parsed = isEmpty ? [:] : arguments.string.flatMap(JSONValue.init(parsing:))
       return ["name": name, "arguments": parsed ?? arguments]
     }
     return !calls.isEmpty && calls.count == items.count ? calls : nil

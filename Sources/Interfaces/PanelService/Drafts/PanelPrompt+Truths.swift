@@ -9,24 +9,42 @@ extension PanelPrompt {
   /// Returns the keys for each truth, given the drafts with the winner first. The first key is the
   /// truth's own, and the others are those of drafts that spell it differently.
   func keys(ofTruths truths: [String], among drafts: [JSONValue]) throws(APIProblem) -> [[String]] {
-    let ownKeys = try truths.map { truth throws(APIProblem) in
-      namesNoCall(truth) ? nil : try key(ofTruth: truth, beside: drafts.first ?? [:])
+    guard form == nil else {
+      return try truths.map { truth throws(APIProblem) in [try key(ofTruth: truth, beside: [:])] }
     }
-    guard form == nil else { return ownKeys.map { [$0 ?? ""] } }
     let storedKeys = drafts.map(Self.storedKey)
     let replies = drafts.map(calls(inDraft:))
     let textKeys = zip(drafts, replies).map { $1.isEmpty ? key(ofText: $0) : nil }
-    let stated = zip(truths, ownKeys).map { truth, key -> TruthMatcher.Truth in
-      // A truth may be a draft's key, as a result shows it.
-      let drafted = key == truth ? storedKeys.firstIndex(of: key).map { replies[$0] } : nil
-      return (truth, drafted ?? calls(inTruthText: truth))
+    let stated = truths.map { truth -> TruthMatcher.Truth in
+      // A truth may be the winner's key, as a result shows it.
+      (truth, storedKeys.first == truth ? replies[0] : calls(inTruthText: truth))
     }
-    return zip(ownKeys, matcher.matches(of: stated, among: replies)).map { key, matches in
-      guard let key else { return keysOfDraftsWithoutCall(drafts) }
+    return try zip(stated, matcher.matches(of: stated, among: replies)).map {
+      truth, matches throws(APIProblem) in
+      if namesNoCall(truth.text) { return keysOfDraftsWithoutCall(drafts) }
+      // A member that says "Paris" shows that it is a short answer, and not a search's argument.
+      let mayBeShort = !callableTools.isEmpty && truth.calls.isEmpty
+      let short = mayBeShort ? try? key(ofTruth: truth.text, beside: [:]) : nil
+      let isShort = short != nil && textKeys.contains(short)
+      let key = try key(ofTruth: truth.text, beside: isShort ? [:] : Self.model(among: drafts))
       let textKey = storedKeys.firstIndex(of: key).flatMap { textKeys[$0] } ?? key
-      let right = drafts.indices.filter { matches.contains($0) || textKeys[$0] == textKey }
+      let right = drafts.indices.filter {
+        textKeys[$0] == textKey || (!isShort && matches.contains($0))
+      }
       return [key] + right.compactMap { storedKeys[$0] }
     }
+  }
+
+  /// Returns the draft whose fields a partial truth refers to: the winner, unless it omits a
+  /// compared field that another has.
+  private static func model(among drafts: [JSONValue]) -> JSONValue {
+    let tool = { (draft: JSONValue) in draft["toolCalls"]?.array?.first?["name"] }
+    guard let winner = drafts.first else { return [:] }
+    guard winner["unmatched"] != nil else { return winner }
+    let complete = drafts.first {
+      $0["fields"] != nil && $0["unmatched"] == nil && tool($0) == tool(winner)
+    }
+    return complete ?? winner
   }
 
   /// Whether a truth accepts every reply that calls no tool.
@@ -67,7 +85,7 @@ extension PanelPrompt {
     return (try? request.draft(for: self).1).flatMap(Self.storedKey)
   }
 
-  /// Returns the key of a ground truth, given the winning draft. A truth may be just the arguments
+  /// Returns the key of a ground truth, given a model draft. A truth may be just the arguments
   /// of its tool call, or the value of its only decision field.
   private func key(ofTruth truth: String, beside draft: JSONValue) throws(APIProblem) -> String {
     guard comparesDecisions, form == nil else {
@@ -79,6 +97,7 @@ extension PanelPrompt {
       try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
       return key(ofCalls: calls)
     }
+    try checkHasArguments(parsed)
     if let call, parsed?.object != nil {
       return key(ofCalls: [call.merging(["arguments": parsed])])
     }
@@ -122,11 +141,22 @@ extension PanelPrompt {
         throw APIProblem(field: "value", rule: "choice", "calls a tool that is not offered")
       }
       // Some servers leave the arguments of a tool without parameters empty.
-      let arguments = item["arguments"]?.string.flatMap {
-        $0.isEmpty ? [:] : JSONValue(parsing: $0)
-      }
+      let isEmpty = item["arguments"] == "" || item["arguments"]?.isNull == true
+      let arguments = isEmpty ? [:] : item["arguments"]?.string.flatMap(JSONValue.init(parsing:))
       return item.merging(["arguments": arguments ?? item["arguments"]])
     }
+  }
+
+  /// Rejects a call without `arguments`, which would grade every member wrong.
+  private func checkHasArguments(_ truth: JSONValue?) throws(APIProblem) {
+    let item = (truth?["tool_calls"] ?? truth)?.array?.first ?? truth
+    let name = (item?["function"] ?? item)?["name"]
+    // Where a tool has such a parameter, the truth may be just its arguments.
+    let isParameter = callableTools.contains { $0["parameters"]?["properties"]?["name"] != nil }
+    guard !isParameter, name != nil, callableTools.contains(where: { $0["name"] == name }) else {
+      return
+    }
+    throw APIProblem(field: "value", rule: "format", "must have the field arguments in each call")
   }
 
   /// Rejects a truth whose calls lack a draft's labels, since it would grade every member wrong.

@@ -21,7 +21,11 @@ struct NodeTextRules: TextRules {
     let keys = try refusing { try Normalizer.keys(ofTruth: truth, for: prompt, among: drafts) }
     // Members that sign through an SDK do not normalize their drafts.
     let sdk = VerbatimRules()
-    return keys + sdk.keys(ofTruth: truth, for: prompt, among: drafts.filter(sdk.isVerbatim))
+    let readable = drafts.filter { sdk.isVerbatim($0) || $0["toolCalls"] != nil }
+    let verbatim = sdk.keys(ofTruth: truth, for: prompt, among: readable)
+    // The node's rules have graded the calls, and know more spellings of a short answer.
+    let callKeys = drafts.filter { $0["toolCalls"] != nil }.map { $0["comparedAs"]?.string }
+    return keys + verbatim.filter { !callKeys.contains($0) }
   }
 
   private func refusing<Value>(_ body: () throws -> Value) throws -> Value {

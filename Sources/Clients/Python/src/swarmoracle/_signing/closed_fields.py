@@ -52,6 +52,7 @@ class Omission(Enum):
 
     NEVER = auto()
     UNLESS_ALONE = auto()
+    UNLESS_OTHERS_ARE_EMPTY = auto()
     ALWAYS = auto()
 
 
@@ -102,7 +103,11 @@ class _Decision(NamedTuple):
         fields = (dict.fromkeys(rules) if self.fills_nulls else {}) | _defaults(schemas) | value
         names = [name for name in fields if not self._omits(name, fields, rules.get(name))]
         decided = {name: self.of(fields[name], rules.get(name), depth + (name not in value)) for name in names}
-        return fields if self.omission is Omission.UNLESS_ALONE and not decided else decided
+        keeps_explanations = {
+            Omission.UNLESS_ALONE: not decided,
+            Omission.UNLESS_OTHERS_ARE_EMPTY: all(map(is_empty, decided.values())),
+        }
+        return fields if keeps_explanations.get(self.omission) else decided
 
     def _omits(self, name: str, fields: Fields, rule: Any) -> bool:
         if self.omission is Omission.NEVER:

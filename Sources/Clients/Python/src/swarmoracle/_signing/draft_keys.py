@@ -67,7 +67,8 @@ def calls_in(data: Any) -> list[Fields]:
     if len(calls) < len(items) or not all("arguments" in call for call in calls):
         return []
     # Some servers leave the arguments of a tool without parameters empty.
-    return [call | {"arguments": {} if call["arguments"] == "" else parsed(call["arguments"])} for call in calls]
+    empty = "", None
+    return [call | {"arguments": {} if call["arguments"] in empty else parsed(call["arguments"])} for call in calls]
 
 
 def is_data(value: Any) -> bool:

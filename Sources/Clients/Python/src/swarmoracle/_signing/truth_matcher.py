@@ -13,6 +13,8 @@ from .closed_fields import Omission, decision, is_empty, omitted_labels, selecte
 from .draft_keys import is_data, output_schema, parameters_of, pointers_of
 from .wire import Fields
 
+OMISSIONS = (Omission.UNLESS_ALONE, Omission.UNLESS_OTHERS_ARE_EMPTY, Omission.ALWAYS)
+
 
 class _Part(NamedTuple):
     """The compared forms of one call."""
@@ -24,7 +26,7 @@ class _Part(NamedTuple):
     selection: str | None
     # All fields, under each rule for explanations.
     whole: dict[Omission, str]
-    # Whether a field other than an explanation was written empty.
+    # Whether a field other than an explanation is written out as empty.
     has_empty_field: bool
 
 
@@ -36,12 +38,12 @@ def matches(truth: str, stated: list[Fields], replies: list[list[Fields]], promp
     """Returns the indices of the right replies, the first of which is the winner. `stated` is the truth as a reply."""
     drafts = [_parts(calls, prompt) for calls in replies]
     is_named = any(call["name"] for call in stated)
+    found = []
     for reading in [stated] if is_named else _readings(truth, replies, drafts, prompt):
         expected = _parts(reading, prompt)
-        is_bare_value = not stated or reading[0]["arguments"] != stated[0]["arguments"]
-        if right := [index for index, parts in enumerate(drafts) if _agree(expected, parts, is_bare=is_bare_value)]:
-            return right
-    return []
+        found += [(reading[0]["name"], index) for index, parts in enumerate(drafts) if _agree(expected, parts)]
+    # Calls of different tools are different answers, even with the same arguments.
+    return sorted({index for tool, index in found if tool == found[0][0]})
 
 
 def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]], prompt: Fields) -> list[list[Fields]]:
@@ -52,12 +54,10 @@ def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]]
     selecting = _tools_with_selection([part for parts in drafts for part in parts])
     readings = []
     for (call, *others), parts in zip(filter(None, replies), filter(None, drafts), strict=True):
-        if isinstance(data, dict) or (isinstance(data, list) and isinstance(call["arguments"], list)):
-            names = data if call["name"] and isinstance(data, dict) else {}
-            if all(_has_parameter(name, call, prompt) for name in names):
-                readings.append([call | {"arguments": data}])
+        if _may_be_arguments(data, call, prompt):
+            readings.append([call | {"arguments": data}])
             continue
-        decided = decision(call["arguments"], _schema(call, prompt), pointers_of(prompt))
+        decided = _compared(call["arguments"], _schema(call, prompt), pointers_of(prompt))
         has_one_field = not others and isinstance(decided, dict) and len(decided) == 1
         omits_compared = call["name"] in selecting and not parts[0].selection
         if has_one_field and not omits_compared and (winner_calls_tool or not call["name"]):
@@ -66,13 +66,25 @@ def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]]
     return readings
 
 
-def _has_parameter(name: str, call: Fields, prompt: Fields) -> bool:
+def _may_be_arguments(data: Any, call: Fields, prompt: Fields) -> bool:
+    """Returns whether data can be all the arguments of a call like this one, and not just one field's value."""
+    if not isinstance(data, dict):
+        return isinstance(data, list) and isinstance(call["arguments"], list)
     schema = _schema(call, prompt)
+    pointers = pointers_of(prompt)
+    if not call["name"] and (not pointers or _selection(data, schema, pointers, fills_nulls=False)):
+        return True
     declared = schema.get("properties") if isinstance(schema, dict) else None
-    return any(isinstance(names, dict) and name in names for names in (call["arguments"], declared))
+    known = {name for names in (call["arguments"], declared) if isinstance(names, dict) for name in names}
+    return known.issuperset(data)
 
 
-def _agree(truth: list[_Part], draft: list[_Part], *, is_bare: bool) -> bool:
+def _compared(data: Any, schema: Any, pointers: list[str]) -> Any:
+    given = selected_fields(data, schema, pointers)
+    return given or _selection(data, schema, pointers) or decision(data, schema, [])
+
+
+def _agree(truth: list[_Part], draft: list[_Part]) -> bool:
     """A call with no field at the pointers has omitted them if the other side has one.
 
     If neither has, the calls are compared whole, or a misspelled pointer would make every draft right.
@@ -85,12 +97,9 @@ def _agree(truth: list[_Part], draft: list[_Part], *, is_bare: bool) -> bool:
             for part in parts
         )
 
-    expected = key(truth, Omission.UNLESS_ALONE)
-    given = key(draft, Omission.UNLESS_ALONE)
-    # An explanation does not stand alone if the other side shows that an empty field was omitted.
-    may_omit_field = not is_bare and any(part.has_empty_field for part in draft)
-    truth_omits_field = may_omit_field and key(truth, Omission.ALWAYS) == given
-    return truth_omits_field or expected in (given, key(draft, Omission.ALWAYS))
+    # The truth decides whether explanations count: they do where it has nothing else.
+    omission = Omission.ALWAYS if any(part.has_empty_field for part in truth) else Omission.UNLESS_OTHERS_ARE_EMPTY
+    return key(truth, Omission.UNLESS_ALONE) in (key(draft, Omission.UNLESS_ALONE), key(draft, omission))
 
 
 def _tools_with_selection(parts: list[_Part]) -> set[str]:
@@ -105,20 +114,20 @@ def _parts(calls: list[Fields], prompt: Fields) -> list[_Part]:
         group = [call["arguments"] for call in calls if call["name"] == tool]
         for label, data in zip(omitted_labels(group, schema, pointers) or [""] * len(group), group, strict=True):
             fields = _selection(data, schema, pointers)
-            verdict = decision(data, schema, [], Omission.ALWAYS)
-            whole = {Omission.UNLESS_ALONE: _text(decision(data, schema, [])), Omission.ALWAYS: _text(verdict)}
-            has_empty_field = not fields and _text(verdict) != sorted_json(verdict)
+            decisions = {omission: decision(data, schema, [], omission) for omission in OMISSIONS}
+            whole = {omission: _text(decided) for omission, decided in decisions.items()}
+            has_empty_field = not fields and whole[Omission.ALWAYS] != sorted_json(decisions[Omission.ALWAYS])
             parts.append(_Part(tool, label, _text(fields) if fields else None, whole, has_empty_field))
     return parts
 
 
-def _selection(data: Any, schema: Any, pointers: list[str]) -> Fields:
-    """Returns the fields at the pointers, with null for those that only the schema has."""
+def _selection(data: Any, schema: Any, pointers: list[str], *, fills_nulls: bool = True) -> Fields:
+    """Returns the fields at the pointers, by default with null for those that only the schema has."""
     # A result lists a nested field under its pointer, and a truth may be copied from there.
     paths = [pointer[1:] for pointer in pointers if "/" in pointer[1:] or "~" in pointer]
     if isinstance(data, dict) and any(path in data for path in paths):
         return data
-    return selected_fields(data, schema, pointers, fills_nulls=True)
+    return selected_fields(data, schema, pointers, fills_nulls=fills_nulls)
 
 
 def _schema(call: Fields, prompt: Fields) -> Any:

@@ -35,11 +35,13 @@ def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
     texts = [draft for draft in drafts if not calls_in(draft.get("toolCalls"))]
     stating = next((text for field in ("value", "content") for text in texts if text.get(field) == truth), None)
     named = calls_in(parsed(truth)) if request_kind(prompt) == TOOLS else []
-    candidates = texts if stating and not named else drafts
+    # A member that says "Paris" shows that it is a short answer, and not the argument of a search.
+    candidates = texts if stating and not is_data(parsed(truth)) else drafts
     replies = [_calls_or_output(draft, prompt) for draft in candidates]
     right = matches(truth, named or calls_of_output(parsed(truth)), replies, prompt)
-    if stating and not named:
-        right += [index for index, text in enumerate(texts) if _key(text) == _key(stating) or _is_text(text, truth)]
+    if stating and not named and all(candidates[index] in texts for index in right):
+        same = [text for text in texts if _key(text) == _key(stating) or _is_text(text, truth)]
+        right += [index for index, draft in enumerate(candidates) if draft in same]
     return list(dict.fromkeys(_key(candidates[index]) for index in sorted(right)))
 
 
