@@ -233,7 +233,7 @@ struct NodeDoctor {
       let findings =
         reports.flatMap(\.findings).map(\.description)
         + paths.compactMap(MemoryFilesCheck.init(swarm:)).flatMap(\.findings)
-        + paths.flatMap(VerifyCommand.ledgerFindings)
+      let ledgers = paths.flatMap(VerifyCommand.ledgerFindings)
       let journals = try paths.flatMap {
         try StoppedNode.journalFindings(in: Files.parent(of: $0))
       }
@@ -242,6 +242,7 @@ struct NodeDoctor {
       return CheckResult(
         "data", "\(reports.reduce(0) { $0 + $1.bundles }) bundles",
         findings.map { "\($0); a running node repairs this automatically" }
+          + ledgers.map { "\($0); stop the node, then run recover" }
           + (isValid ? [] : ["the Raft log is corrupt: stop the node, then run recover"])
           + journals.map { "\($0); restart the node to repair this" })
     } catch {
