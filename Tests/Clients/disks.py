@@ -4,6 +4,7 @@
 """
 
 import contextlib
+import itertools
 import random
 import shutil
 import sqlite3
@@ -120,19 +121,23 @@ class WithPeers(DiskCase):
         self.up("4")
         self.until(lambda: self.send("GET", "/v1/ledger/head")["epoch"] > 1)
         ledger = self.node / "data/finality/ledger/ledger.db"
-        for table, repairs_offline in ("epochs", False), ("epochs", True), ("cut", True), ("rows", True):
+        losses = "epochs WHERE epoch = (SELECT max(epoch) FROM epochs)", "cut", "rows"
+        for loss, repairs_offline in itertools.product(losses, (False, True)):
             paths = self.write()
             self.tool("verify swarm/node-1")
             with contextlib.closing(sqlite3.connect(ledger)) as database, database:
-                database.execute(f"DELETE FROM {table}")
-            if table == "epochs":
+                database.execute(f"DELETE FROM {loss}")
+            if loss.startswith("epochs"):
                 self.assertIn("finality/ledger: epochs", self.tool("doctor swarm/node-1", status=1))
             self.tool("cluster kill 1")
-            self.assertTrue(self.check(), table)
+            self.assertTrue(self.check(), loss)
+            # So many repairs would count as broken hardware.
+            (self.node / "data/main/repairs").unlink(missing_ok=True)
             if repairs_offline:
                 self.tool("recover swarm/node-1 --apply")
             self.tool("cluster start 1")
             self.until(lambda paths=paths: not self.troubles() and all(self.send("GET", path) for path in paths))
+        self.tool("verify swarm/node-1")
 
 
 class DamagedBundles(DiskCase):

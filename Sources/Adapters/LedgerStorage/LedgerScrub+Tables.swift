@@ -113,16 +113,26 @@ extension LedgerReads {
   /// in one transaction.
   func rootFindings() throws -> [LedgerFinding] {
     guard let executed = try executedTip() else { return [] }
-    // The leaves of a large ledger need not fit in memory, since it has its tree in a file.
+    // The leaves of a large ledger need not fit in memory, since it has its tree in a file. If that
+    // file is corrupt, the root decides, and the next start writes it again.
     let tree = try TreeCheckpointer.tree(in: directory, executed, self)
-    guard try !(tree.map(rowsMatch(tree:)) ?? rowsMatch(root: executed.rowsRoot)) else { return [] }
+    let matchesTree = (try? tree.map(rowsMatch(tree:))) == true
+    if try matchesTree || rowsMatch(root: executed.rowsRoot) { return [] }
     return [LedgerFinding("executed", "\(executed.height)", "the rows do not match its root")]
   }
 
-  /// Checks that the records on which the executed state depends exist.
-  func lossFindings() throws -> [LedgerFinding] {
-    let lostLanes = try select("SELECT lane FROM advances EXCEPT SELECT lane FROM cut LIMIT 1", [])
-    var findings = lostLanes.map { LedgerFinding("cut", $0[0].name, "it is missing") }
+  /// Checks that the records exist from which finality continues. O(lanes).
+  package func lossFindings() throws -> [LedgerFinding] {
+    var findings: [LedgerFinding] = []
+    var lane = ColumnValue.bytes([])
+    while let next = try select(
+      "SELECT lane FROM advances WHERE lane > ? ORDER BY lane LIMIT 1", [lane]
+    ).first {
+      lane = next[0]
+      if try select("SELECT number FROM cut WHERE lane = ?", [lane]).isEmpty {
+        findings.append(LedgerFinding("cut", lane.name, "it is missing"))
+      }
+    }
     // An epoch is stored when the block before it is executed.
     guard let height = try executedTip()?.height else { return findings }
     if let number = try (header(at: height + 1) ?? header(at: height))?.epoch,

@@ -95,8 +95,8 @@ struct LedgerOpening {
       throw LedgerCorruption(
         finding: "its rows do not match the root at height \(view.executed.height)")
     }
-    guard try view.reads.epochs().contains(where: { $0.parent.height <= ledger.height }) else {
-      throw LedgerCorruption(finding: "the epoch of height \(ledger.height) is missing")
+    if let finding = try view.reads.lossFindings().first {
+      throw LedgerCorruption(finding: finding.description)
     }
     LedgerOpening.moveTree(of: &ledger, to: directory)
     return ledger
