@@ -411,6 +411,21 @@ class Panels(Case):
                 members = self.asker.consultations.get(consultation).raw["members"]
                 self.assertEqual([member["correct"] for member in sorted(members, key=lambda m: m["name"])], grades)
 
+    def test_a_refused_truth_can_be_corrected(self):
+        self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
+        tool = {"type": "function", "function": {"name": "now"}}
+        chat = {"messages": [{"role": "user", "content": "What time is it?"}], "tools": [tool]}
+        consultation = self.asker.consultations.create(chat=chat, ask_everyone=True).id
+        call = {"name": "now", "arguments": {}}
+        for agent in self.agents:
+            self.task(agent, consultation, 0)
+            agent.consultations.contribute(consultation, 0, tool_calls=[call])
+        self.asker.consultations.get(consultation, wait_milliseconds=30_000)
+        with self.assertRaisesRegex(SwarmOracleError, "must have the field arguments"):
+            self.asker.consultations.resolve(consultation, value='{"name":"now"}')
+        self.asker.consultations.resolve(consultation, value=json.dumps(call))
+        self.assertEqual(self.grades(consultation), [True] * 3)
+
     def test_a_truth_grades_every_spelling_of_it_as_right(self):
         members = [agent.agents.me().id for agent in self.agents]
         self.asker.panels.put("swarm", members=members)

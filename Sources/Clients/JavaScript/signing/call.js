@@ -453,8 +453,10 @@ export class SignedCall extends Reads {
     try {
       return await this.failingOver(attempt, errors);
     } catch (error) {
+      // Only one ground truth can count, and a refused one must not keep its correction from being signed.
+      const isRefusedTruth = [41, 95].includes(first.tag) && /** @type {Fields} */ (error).status === 422;
       for (const [index, { slot, hash, bytes }] of signed.entries()) {
-        if (!slot || !(await errors.provesMalformed(bytes))) continue;
+        if (!slot || !(isRefusedTruth || (await errors.provesMalformed(bytes)))) continue;
         this.key.forget(slot, hash);
         await this.#journal?.release(slot, encode(operations[index]));
       }

@@ -141,6 +141,15 @@ package final class AgentSigner: Sendable {
     }
   }
 
+  /// Frees a slot for another statement.
+  func abandon(_ slot: StatementSlot) throws {
+    state.withLock {
+      $0.recent[slot.name] = nil
+      $0.older[slot.name] = nil
+    }
+    try release(slot)
+  }
+
   /// The name includes the chain, because a restored swarm needs new signatures.
   private func fileName(of slot: StatementSlot) -> String {
     "\(key.genesis.chain.digest.short)-\(slot.name)"

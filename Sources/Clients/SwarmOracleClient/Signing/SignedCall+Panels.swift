@@ -187,9 +187,15 @@ extension SignedCall {
     let text = text(stated.json, slot.name)
     var truth = stated.resolution(by: try author)
     truth.text = text.reference
-    return try write([
-      Statement(operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)
-    ]) { try verified(consultation: $0, id) }
+    let statement = Statement(
+      operation: .panel(.resolve(truth)), context: id.bytes, text: text, slot: slot)
+    do {
+      return try write([statement]) { try verified(consultation: $0, id) }
+    } catch let refusal as APIRefusal where refusal.status == 422 {
+      // Only one ground truth can count, and a refused one must not block its correction.
+      try signer.abandon(slot)
+      throw refusal
+    }
   }
 
   /// A panel's settings prove that the swarm accepts aliases. For a panel of release 0.9, a node's

@@ -396,9 +396,11 @@ class SignedCall(Reads):
         errors = Testimony(self.key, self.nodes.given_count)
         try:
             return (yield from self.failing_over(attempt, errors))
-        except SwarmOracleError:
+        except SwarmOracleError as error:
+            # Only one ground truth can count, and a refused one must not keep its correction from being signed.
+            is_refused_truth = first["tag"] in (41, 95) and error.status == 422
             for fields, signed in zip(operations, envelopes, strict=True):
-                if "slot" in fields and errors.proves_malformed(signed):
+                if "slot" in fields and (is_refused_truth or errors.proves_malformed(signed)):
                     self.key.forget(fields["slot"], sha(signed))
                     if self.nodes.journal is not None:
                         self.nodes.journal.release(fields)
