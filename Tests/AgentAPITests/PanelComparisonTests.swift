@@ -228,6 +228,28 @@ struct PanelComparisonTests {
     #expect(panel.fixture.send(.put, path + "/truth", body.compactText).status == 422)
   }
 
+  @Test func `a short answer that no member gave makes a tool call wrong`() throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls(#"[{"q":"17 * 23","limit":5}]"#)
+    panel.replyAll(path, call, call, call)
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"391"}"#)
+    #expect(Self.grades(view) == [false, false, false])
+  }
+
+  @Test func `arguments are not those of a winning tool that lacks one of them`() {
+    let tools = ["book", "cancel"].map { name -> JSONValue in
+      ["type": "function", "function": ["name": .string(name)]]
+    }
+    let chat: JSONValue = ["messages": [["role": "user", "content": "?"]], "tools": .array(tools)]
+    let path = panel.ask(["chat": chat, "compare": ["/city"], "askEveryone": .bool(true)])
+    let book: JSONValue = ["toolCalls": [["name": "book", "arguments": ["city": "Oslo"]]]]
+    let arguments: JSONValue = ["city": "Oslo", "id": "7"]
+    panel.replyAll(path, book, book, ["toolCalls": [["name": "cancel", "arguments": arguments]]])
+    let truth: JSONValue = ["value": .string(arguments.compactText)]
+    let view = panel.fixture.must(.put, path + "/truth", truth.compactText)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
   @Test func `a second truth cannot add an alias`() {
     let path = panel.ask(["text": "?", "askEveryone": .bool(true)])
     panel.replyAll(path, "NYC", "Boston", "Boston")

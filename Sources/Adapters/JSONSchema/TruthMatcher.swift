@@ -72,8 +72,7 @@ package struct TruthMatcher {
     // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
     let winnerCallsTool = drafts.first?.calls.first?["name"] != nil
     let selecting = Self.toolsWithSelection(in: drafts.flatMap(\.parts))
-    var seen: Set<String> = []
-    return drafts.compactMap { draft -> JSONValue? in
+    var readings = drafts.compactMap { draft -> JSONValue? in
       guard let call = draft.calls.first else { return nil }
       let tool = call["name"]?.string
       if let data, mayBeArguments(data, of: call) {
@@ -84,7 +83,15 @@ package struct TruthMatcher {
         let stated = SchemaCheck.decision(stating: truth.text, for: field)
       else { return nil }
       return .present(["name": call["name"], "arguments": stated])
-    }.filter { seen.insert($0.compactText).inserted }.map { [$0] }
+    }
+    // A data set may have further fields, which do not matter if others are compared.
+    if let data, let call = drafts.first?.calls.first,
+      selection(in: data, schema(call, 1), fillsNulls: false) != nil
+    {
+      readings.append(.present(["name": call["name"], "arguments": data]))
+    }
+    var seen: Set<String> = []
+    return readings.filter { seen.insert($0.compactText).inserted }.map { [$0] }
   }
 
   /// Whether data can be all the arguments of a call like this one, and not just one field's value.

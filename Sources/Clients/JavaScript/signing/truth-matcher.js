@@ -45,7 +45,7 @@ function readingsOf(truth, replies, drafts, prompt) {
   // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
   const winnerCallsTool = Boolean(replies[0]?.[0]?.name);
   const selecting = toolsWithSelection(drafts.flat());
-  return replies.flatMap(([call, ...others], index) => {
+  const readings = replies.flatMap(([call, ...others], index) => {
     if (!call) return [];
     if (mayBeArguments(data, call, prompt)) return [[{ ...call, arguments: data }]];
     const decided = compared(call.arguments, schemaOf(call.name, prompt), pointersOf(prompt));
@@ -55,6 +55,10 @@ function readingsOf(truth, replies, drafts, prompt) {
     const [[name, value]] = fields;
     return [[{ ...call, arguments: { [name]: valueLike(value, truth) } }]];
   });
+  // A data set may have further fields, which do not matter if others are compared.
+  const winning = replies[0]?.[0];
+  const hasCompared = winning && selectionOf(data, schemaOf(winning.name, prompt), pointersOf(prompt), false);
+  return hasCompared ? [...readings, [{ ...winning, arguments: data }]] : readings;
 }
 
 /** Returns whether data can be all the arguments of a call like this one, and not just one field's value.

@@ -6,8 +6,8 @@ internal import ServiceKit
 
 /// The keys of the drafts that a ground truth makes right.
 extension PanelPrompt {
-  /// Returns the keys for each truth, given the drafts with the winner first. The first key is the
-  /// truth's own, and the others are those of drafts that spell it differently.
+  /// Returns the keys for each truth, given the drafts with the winner first: the truth's own, and
+  /// then those of the drafts that spell it differently.
   func keys(ofTruths truths: [String], among drafts: [JSONValue]) throws(APIProblem) -> [[String]] {
     guard form == nil else {
       return try truths.map { truth throws(APIProblem) in [try key(ofTruth: truth, beside: [:])] }
@@ -31,7 +31,10 @@ extension PanelPrompt {
       let right = drafts.indices.filter {
         textKeys[$0] == textKey || (!isShort && matches.contains($0))
       }
-      return [key] + right.compactMap { storedKeys[$0] }
+      let rightKeys = right.compactMap { storedKeys[$0] }
+      // The own key assumes the winner's tool, but the arguments may be those of another.
+      let isOfWrongDraft = !right.isEmpty && storedKeys.contains(key) && !rightKeys.contains(key)
+      return isOfWrongDraft ? rightKeys : [key] + rightKeys
     }
   }
 
@@ -97,7 +100,8 @@ extension PanelPrompt {
       try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
       return key(ofCalls: calls)
     }
-    try checkHasArguments(parsed)
+    // Beside a call with such an argument, a name may be just that argument.
+    if call?["arguments"]?["name"] == nil { try checkHasArguments(parsed) }
     if let call, parsed?.object != nil {
       return key(ofCalls: [call.merging(["arguments": parsed])])
     }
@@ -110,6 +114,8 @@ extension PanelPrompt {
     guard let fields = compared?.object, fields.count == 1,
       let decision = SchemaCheck.decision(stating: truth, for: fields[0])
     else {
+      // The panel has called a tool where it should have answered.
+      if call != nil, !requiresTool { return try key(ofTruth: truth, beside: [:]) }
       throw APIProblem(
         field: "value", rule: "format", "must be a JSON object with the compared fields")
     }
@@ -151,11 +157,7 @@ extension PanelPrompt {
   private func checkHasArguments(_ truth: JSONValue?) throws(APIProblem) {
     let item = (truth?["tool_calls"] ?? truth)?.array?.first ?? truth
     let name = (item?["function"] ?? item)?["name"]
-    // Where a tool has such a parameter, the truth may be just its arguments.
-    let isParameter = callableTools.contains { $0["parameters"]?["properties"]?["name"] != nil }
-    guard !isParameter, name != nil, callableTools.contains(where: { $0["name"] == name }) else {
-      return
-    }
+    guard name != nil, callableTools.contains(where: { $0["name"] == name }) else { return }
     throw APIProblem(field: "value", rule: "format", "must have the field arguments in each call")
   }
 

@@ -63,6 +63,10 @@ def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]]
         if has_one_field and not omits_compared and (winner_calls_tool or not call["name"]):
             stated = {name: _value_like(value, truth) for name, value in decided.items()}
             readings.append([call | {"arguments": stated}])
+    # A data set may have further fields, which do not matter if others are compared.
+    for call in replies[0][:1] if replies else []:
+        if _selection(data, _schema(call, prompt), pointers_of(prompt), fills_nulls=False):
+            readings.append([call | {"arguments": data}])
     return readings
 
 
