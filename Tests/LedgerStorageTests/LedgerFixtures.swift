@@ -49,13 +49,16 @@ struct ChainBuilder {
     Blake2b.hash([part] + (0..<8).map { UInt8(truncatingIfNeeded: height >> (8 * $0)) }, .execution)
   }
 
+  /// Returns the number of bundles by which the block at `height` advances a lane.
+  static func bundleCount(at height: UInt64) -> UInt64 { 1 + height % 4 }
+
   /// Returns the next block, which advances one or two lanes.
   mutating func next(
     isCertified: Bool = true, change: (inout BlockHeader) -> Void = { _ in }
   ) -> FinalBlock {
     let height = (last?.height ?? 0) + 1
     let advanced = Set([Int(height % 3), Int(height / 2 % 3)])
-    for lane in advanced { numbers[lane] += 1 + height % 4 }
+    for lane in advanced { numbers[lane] += ChainBuilder.bundleCount(at: height) }
     let advances = advanced.map { lane in
       CutAdvance(
         lane: ChainBuilder.lanes[lane], number: numbers[lane],
@@ -146,10 +149,12 @@ extension LedgerTransaction {
     rows.append(TestTables.tally("height", height))
     let low = UInt8(truncatingIfNeeded: height)
     rows.append(TestTables.note(Int64(height) - 5, [low, 0], "note \(height)"))
-    outcomes += block.block.body.advances.map { advance in
-      BundleOutcome(
-        lane: advance.lane, number: advance.number, height: height,
-        codes: [0, UInt32(height), UInt32.max])
+    for advance in block.block.body.advances {
+      outcomes += (0..<ChainBuilder.bundleCount(at: height)).map { age in
+        BundleOutcome(
+          lane: advance.lane, number: advance.number - age, height: height,
+          codes: [0, UInt32(height), UInt32.max])
+      }
     }
     events.append(BlockEvents(height: height, bytes: [low, 1, 2, 3]))
     metadata.append(("progress", [low]))

@@ -101,6 +101,15 @@ import Testing
     #expect(findings.contains { $0.table == table }, "\(findings)")
   }
 
+  @Test(arguments: ["number = 1", "number = 3", "height = 3", "height = 5", "1"])
+  func `missing result codes are detected`(condition: String) throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    try tamper(directory, "DELETE FROM outcomes WHERE \(condition)")
+    let findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
+    #expect(Set(findings.map(\.table)) == ["outcomes"])
+  }
+
   @Test func `a row in the wrong table is detected`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 2)

@@ -51,15 +51,18 @@ extension LedgerScrub {
     if let expected, header.parentHash != expected {
       result.findings.append(LedgerFinding("blocks", name, "it does not follow its predecessor"))
     }
+    let needsOutcomes = try reads.hasExecutedLocally(height: header.height)
     for advance in block.body.advances {
+      let record = "\(advance.lane.digest.short) \(advance.number)"
       let found = try reads.select(
         "SELECT height FROM advances WHERE lane = ? AND number = ?",
         [.bytes(advance.lane.digest.bytes), .integer(Int64(clamping: advance.number))])
       if found.first?.first?.unsigned != header.height {
         result.findings.append(
-          LedgerFinding(
-            "advances", "\(advance.lane.digest.short) \(advance.number)",
-            "block \(header.height) is not referenced"))
+          LedgerFinding("advances", record, "block \(header.height) is not referenced"))
+      } else if needsOutcomes, try !reads.hasAllOutcomes(of: advance) {
+        result.findings.append(
+          LedgerFinding("outcomes", record, "result codes of block \(header.height) are missing"))
       }
     }
     let executed = try reads.select(
@@ -141,6 +144,29 @@ extension LedgerReads {
       findings.append(LedgerFinding("epochs", "\(number)", "it is missing"))
     }
     return findings
+  }
+
+  /// Whether this node has executed a block. The first block of an imported ledger came executed.
+  fileprivate func hasExecutedLocally(height: UInt64) throws(LedgerError) -> Bool {
+    let isImported = try value(LedgerMeta.firstHeight) != nil
+    if isImported, try height <= firstHeight() { return false }
+    return try !select(
+      "SELECT height FROM executed WHERE height = ?", [.integer(Int64(clamping: height))]
+    ).isEmpty
+  }
+
+  /// Whether every bundle that an advance has finalized has its result codes.
+  fileprivate func hasAllOutcomes(of advance: CutAdvance) throws(LedgerError) -> Bool {
+    let lane = ColumnValue.bytes(advance.lane.digest.bytes)
+    let last = ColumnValue.integer(Int64(clamping: advance.number))
+    let previous = try select(
+      "SELECT number FROM advances WHERE lane = ? AND number < ? ORDER BY number DESC LIMIT 1",
+      [lane, last])
+    let start = previous.first?[0] ?? .integer(0)
+    let stored = try select(
+      "SELECT count(*) FROM outcomes WHERE lane = ? AND number > ? AND number <= ?",
+      [lane, start, last])
+    return start.unsigned + stored[0][0].unsigned == advance.number
   }
 
   private func rowsMatch(tree: SparseMerkleTrie) throws -> Bool {
