@@ -139,6 +139,20 @@ class WithPeers(DiskCase):
             self.until(lambda paths=paths: not self.troubles() and all(self.send("GET", path) for path in paths))
         self.tool("verify swarm/node-1")
 
+    def test_a_scrub_restores_lost_result_codes(self):
+        self.up("4")
+        paths = self.write()
+        ledger = self.node / "data/finality/ledger/ledger.db"
+        self.tool("cluster kill 1")
+        with contextlib.closing(sqlite3.connect(ledger)) as database, database:
+            database.execute("DELETE FROM outcomes")
+        self.assertTrue(self.check())
+        self.tool("cluster start 1")
+        self.order(command="scrub")
+        self.until(lambda: list((self.node / "data").rglob("ledger.db.damaged-*")))
+        self.until(lambda: not self.troubles() and all(self.send("GET", path) for path in paths))
+        self.tool("verify swarm/node-1")
+
 
 class DamagedBundles(DiskCase):
     """A repair keeps the ledger, and drops a damaged bundle and those that follow it."""
