@@ -139,6 +139,18 @@ class WithPeers(DiskCase):
             self.until(lambda paths=paths: not self.troubles() and all(self.send("GET", path) for path in paths))
         self.tool("verify swarm/node-1")
 
+    def test_a_lost_cut_is_repaired_before_the_first_rows_are_stored(self):
+        self.up("4")
+        paths = self.write()
+        self.tool("cluster kill 1")
+        with contextlib.closing(sqlite3.connect(self.node / "data/finality/ledger/ledger.db")) as database, database:
+            for table in "cut", "executed":
+                database.execute(f"DELETE FROM {table}")
+        self.tool("cluster start 1")
+        self.assertRegex((self.node / "node.log").read_text(), "cut.*it is missing")
+        self.until(lambda: not self.troubles() and all(self.send("GET", path) for path in paths))
+        self.tool("verify swarm/node-1")
+
     def test_a_scrub_restores_lost_result_codes(self):
         self.up("4")
         paths = self.write()

@@ -47,7 +47,11 @@ struct LedgerOpening {
   /// Waits until the ledger is restored; `nil` when nothing was executed.
   func finish() throws -> (LedgerDatabase, Ledger?) {
     do {
-      return (database, try restoring.value())
+      let ledger = try restoring.value()
+      if let finding = try database.reads.lossFindings().first {
+        throw LedgerCorruption(finding: finding.description)
+      }
+      return (database, ledger)
     } catch {
       // Closing releases the directory for reopening, even if it fails.
       try? database.close()
@@ -94,9 +98,6 @@ struct LedgerOpening {
     guard ledger.height == view.executed.height, ledger.root == view.executed.root else {
       throw LedgerCorruption(
         finding: "its rows do not match the root at height \(view.executed.height)")
-    }
-    if let finding = try view.reads.lossFindings().first {
-      throw LedgerCorruption(finding: finding.description)
     }
     LedgerOpening.moveTree(of: &ledger, to: directory)
     return ledger
