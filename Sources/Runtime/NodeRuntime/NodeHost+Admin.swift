@@ -182,6 +182,7 @@ extension NodeHost {
         throw AdminCommandError("\(HealthCondition.repairing.meaning): retry")
       }
       for swarm in swarms { swarm.beginScrub() }
+      guard !isOpeningSwarm else { throw AdminCommandError("a swarm is still opening: retry") }
       return NodeHost.object { writer in
         writer.key("scrubbing")
         writer.bool(true)
@@ -275,7 +276,7 @@ extension NodeHost {
       writer.key("swarms")
       writer.value(.strings(fleet.controlState.swarms.map(\.name)))
       writer.key("opening")
-      writer.value(.bool(fleet.tenants.contains { !$0.swarm.isOpen && $0.failure == nil }))
+      writer.value(.bool(isOpeningSwarm))
 
       writer.key("hosted")
       writer.value(.strings(fleet.tenants.filter { $0.servingAPI != nil }.map(\.record.name)))
@@ -290,6 +291,10 @@ extension NodeHost {
       writer.key("troubles")
       writer.write(conditions)
     }
+  }
+
+  private var isOpeningSwarm: Bool {
+    fleet.tenants.contains { !$0.swarm.isOpen && $0.failure == nil }
   }
 
   static func object(_ body: (inout JSONWriter) -> Void) -> String {
