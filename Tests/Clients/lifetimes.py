@@ -232,6 +232,10 @@ class Purge(LifetimeCase):
             self.until(lambda node=node: prove(node) or True)
         for node in range(4):
             self.tool(f"verify-proof proof-{node}.json --genesis {tested_swarm.genesis(self.node)}")
+            for source in f"--api {self.apis[node]}", f"--dir swarm/node-{node + 1}":
+                ledger = f"{source} --genesis {tested_swarm.genesis(self.node)}"
+                self.assertIn("earlier ones are not stored", self.tool(f"ledger verify {ledger}"))
+                self.assertIn("this ledger starts at block", self.tool(f"ledger export {ledger}", 1))
         self.converge()
         self.tool("backup create swarm/node-1 --to backups")
         self.tool("cluster down")

@@ -10,10 +10,17 @@ struct LedgerFileTests {
   private static func audit(
     _ lines: [LedgerLine], _ trust: LedgerTrust
   ) throws -> LedgerAuditReport {
-    var audit = LedgerAudit(trust)
+    for case .chain(let chain) in lines { #expect(chain == trust.chain) }
+    return try audit(lines, startingWith: LedgerAudit(trust))
+  }
+
+  private static func audit(
+    _ lines: [LedgerLine], startingWith start: LedgerAudit
+  ) throws -> LedgerAuditReport {
+    var audit = start
     for line in lines {
       switch line {
-      case .chain(let chain): #expect(chain == trust.chain)
+      case .chain: break
       case .handover(let handover): try audit.append(handover)
       case .block(let block, let certificate): try audit.append(block, certificate)
       }
@@ -39,6 +46,28 @@ struct LedgerFileTests {
     #expect(report.epoch == 2)
     #expect(report.certificates == 3)
     #expect(report.executedHeight == 4)
+  }
+
+  @Test(arguments: [1, 2, 3, 4])
+  func `an audit from a later block needs the handovers to its epoch`(index: Int) throws {
+    let ledger = try FixedLedger()
+    let first = ledger.blocks[index].block.header
+    let lines = ledger.lines.drop {
+      $0 != .block(ledger.blocks[index].block, ledger.blocks[index].certificate)
+    }
+    func audit(after earlier: EpochChain) throws -> LedgerAuditReport {
+      try Self.audit(
+        Array(lines), startingWith: LedgerAudit(ledger.trust, from: first, after: earlier))
+    }
+    let genesis = EpochChain(ledger.trust, links: .changes)
+    var handedOver = genesis
+    try handedOver.advance(try #require(ledger.handover))
+    let report = try audit(after: first.epoch == 1 ? genesis : handedOver)
+    #expect(report.firstHeight == first.height)
+    #expect(report.certifiedHeight == 5)
+    #expect(throws: LedgerProofError.self) {
+      try audit(after: first.epoch == 1 ? handedOver : genesis)
+    }
   }
 
   @Test func `a handover certifies the block that it follows`() throws {

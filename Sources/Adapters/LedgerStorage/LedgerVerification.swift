@@ -56,7 +56,7 @@ package struct LedgerVerification {
     lastHash = reads.chain.digest
   }
 
-  /// Checks a closed ledger without modifying it.
+  /// Checks a ledger without modifying it.
   ///
   /// - Parameters:
   ///   - directory: the directory of `ledger.db`.
@@ -70,8 +70,12 @@ package struct LedgerVerification {
   ) throws(LedgerError) -> LedgerReport {
     let (connection, pages) = try LedgerError.wrapping(in: directory) {
       let connection = try LedgerSchema.database(in: directory).open(.reader)
-      return (connection, try connection.quickCheck())
+      let pages = try connection.quickCheck()
+      // A running node must not append or prune between two checks.
+      try connection.beginRead()
+      return (connection, pages)
     }
+    defer { connection.endRead() }
     var check = LedgerVerification(
       LedgerReads(connection, directory: directory, chain: chain, tables: tables))
     for text in pages { check.report.add(LedgerFinding("database", "pages", text)) }

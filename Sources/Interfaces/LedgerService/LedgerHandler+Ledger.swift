@@ -118,7 +118,7 @@ extension LedgerHandler {
       guard let block = blocks.first, block.block.header.height == height else {
         throw APIProblem(
           .notFound,
-          "no finalized block at height \(height) on this node; heights run from 1 to"
+          "no finalized block at height \(height) on this node; the last height is"
             + " \(ledger.ledgerHead.finalized.height)")
       }
       return block

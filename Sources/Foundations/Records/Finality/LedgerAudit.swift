@@ -2,6 +2,8 @@ package import Primitives
 
 /// The result of a ledger audit.
 package struct LedgerAuditReport: Hashable, Sendable {
+  /// The first block's height.
+  package internal(set) var firstHeight: UInt64 = 1
   /// The last block's height.
   package internal(set) var height: UInt64 = 0
   /// The last block's hash; zero if there is none.
@@ -41,6 +43,21 @@ package struct LedgerAudit: Sendable {
     chain = trust.chain
     epochs = EpochChain(trust)
     lastHash = trust.chain.digest
+  }
+
+  /// Starts at the first block of a ledger that is pruned or from a snapshot, given the handovers
+  /// up to its epoch. The block is not trusted: like any other, it needs a certificate above it.
+  package init(
+    _ trust: LedgerTrust, from header: BlockHeader, after earlier: EpochChain
+  ) throws(LedgerProofError) {
+    guard earlier.epoch <= header.epoch else {
+      throw .header(height: header.height, "the handovers lead past its epoch")
+    }
+    chain = trust.chain
+    epochs = EpochChain(trust.chain, epoch: header.epoch, validators: earlier.validators)
+    lastHash = header.parentHash
+    report.firstHeight = header.height
+    report.epoch = header.epoch
   }
 
   /// Starts after a trusted final block, given the validators of its epoch.
@@ -104,7 +121,8 @@ package struct LedgerAudit: Sendable {
   private func violation(of block: Block) -> String? {
     let header = block.header
     guard header.chain == chain else { return "it belongs to another chain" }
-    guard header.height == (last?.height ?? 0) + 1, header.parentHash == lastHash else {
+    let expectedHeight = last.map { $0.height + 1 } ?? report.firstHeight
+    guard header.height == expectedHeight, header.parentHash == lastHash else {
       return "it does not follow the previous block"
     }
     guard header.executedHeight < header.height else { return "it certifies its own execution" }
@@ -116,10 +134,8 @@ package struct LedgerAudit: Sendable {
       Int(header.proposer) < epochs.validators.count
     else { return "its validator set is not that of its epoch" }
     guard let last else {
-      guard header.parentView == 0, header.executedHeight == 0 else {
-        return "it does not begin the chain"
-      }
-      return nil
+      let beginsChain = header.parentView == 0 && header.executedHeight == 0
+      return beginsChain || header.height > 1 ? nil : "it does not begin the chain"
     }
     guard header.parentView == (header.epoch == last.epoch ? last.view : 0) else {
       return "its parent has another view"

@@ -118,6 +118,11 @@ enum LedgerCommands {
     ]
   ) { arguments, console in
     let source = try LedgerArguments.source(arguments)
+    if let first = try source.firstRetainedHeader() {
+      throw LedgerProofError.format(
+        "an export starts at block 1, but this ledger starts at block \(first.height) because it is"
+          + " pruned or from a snapshot; export from another node, or use ledger show")
+    }
     var height: UInt64 = 0
     func write(_ line: LedgerLine) {
       console.write(String(decoding: LedgerFile.bytes(line), as: UTF8.self))
@@ -148,6 +153,7 @@ enum LedgerCommands {
       queries a node, or reads its database and also checks every record in it. It
       verifies that the blocks form a chain, that bodies match their headers, that cuts
       only advance, and that every certificate and every handover since epoch 1 is valid.
+      A ledger that is pruned or from a snapshot is verified from its first stored block.
       Exits 1 if a check fails or the last block is not certified.
       """,
     options: [
@@ -169,9 +175,8 @@ enum LedgerCommands {
     do {
       if arguments.positional.isEmpty {
         findings += try LedgerCommands.storedFindings(arguments, trust)
-        uncertifiedEpoch = try LedgerArguments.source(arguments).forEachLine {
-          try audit.verify($0)
-        }
+        uncertifiedEpoch = try LedgerCommands.audit(
+          LedgerArguments.source(arguments), trust, &audit)
       } else {
         try LedgerCommands.audit(arguments.argument(0, "FILE"), trust, &audit)
       }
@@ -180,7 +185,8 @@ enum LedgerCommands {
     }
     let report = audit.report
     if report.certifiedHeight < report.height {
-      findings.append("the blocks above \(report.certifiedHeight) are not certified")
+      let certifiedHeight = max(report.certifiedHeight, report.firstHeight - 1)
+      findings.append("the blocks above \(certifiedHeight) are not certified")
     }
     if report.height == 0 && findings.isEmpty { findings.append("there are no blocks") }
     if let uncertifiedEpoch {
@@ -206,6 +212,27 @@ enum LedgerCommands {
     return LedgerDatabase.findings(ledger, tables: Ledger.schemas)
   }
 
+  /// Audits the stored blocks, and returns the epoch at which a missing handover ends them, if any.
+  private static func audit(
+    _ source: any LedgerSource, _ trust: LedgerTrust, _ audit: inout LedgerAudit, retries: Int = 3
+  ) throws -> UInt64? {
+    let first = try source.firstRetainedHeader()
+    if let first {
+      var earlier = EpochChain(trust, links: .changes)
+      try source.forEachHandover(through: first.epoch) { try earlier.advance($0) }
+      audit = try LedgerAudit(trust, from: first, after: earlier)
+    }
+    do {
+      return try source.forEachLine(from: first) { try audit.verify($0) }
+    } catch let fault as LedgerProofError {
+      // A running node may have pruned the blocks that were next.
+      let next = max(audit.report.height + 1, audit.report.firstHeight)
+      let isPruned = try source.firstRetainedHeader().map { $0.height > next } ?? false
+      guard isPruned, retries > 0 else { throw fault }
+      return try LedgerCommands.audit(source, trust, &audit, retries: retries - 1)
+    }
+  }
+
   private static func audit(
     _ path: String, _ trust: LedgerTrust, _ audit: inout LedgerAudit
   ) throws {
@@ -225,11 +252,15 @@ enum LedgerCommands {
   private static func text(
     _ report: LedgerAuditReport, _ findings: [String], _ console: Console
   ) -> String {
+    let blocks =
+      report.firstHeight > 1
+      ? "blocks \(report.firstHeight) to \(report.height) (earlier ones are not stored)"
+      : "\(report.height) blocks in \(report.epoch) epochs"
     var lines =
       report.height == 0
       ? []
       : [
-        "\(report.height) blocks in \(report.epoch) epochs, \(report.advances) lane advances",
+        "\(blocks), \(report.advances) lane advances",
         "\(report.certificates) certificates, final up to block \(report.certifiedHeight)",
         "executed up to \(report.executedHeight), root \(report.executedRoot.hexadecimal)",
         "last block \(report.hash.hexadecimal)",
@@ -242,6 +273,7 @@ enum LedgerCommands {
   private static func json(_ report: LedgerAuditReport, _ findings: [String]) -> JSONValue {
     return [
       "sound": .bool(findings.isEmpty),
+      "firstHeight": .number(report.firstHeight),
       "height": .number(report.height),
       "hash": .string(report.hash.hexadecimal),
       "certifiedHeight": .number(report.certifiedHeight),

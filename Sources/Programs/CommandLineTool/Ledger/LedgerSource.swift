@@ -20,6 +20,9 @@ protocol LedgerSource {
   func blocks(from first: UInt64, count: Int) throws -> [(block: Block, certificate: Certificate?)]
   /// Returns the handover to an epoch; `nil` until a quorum has signed it.
   func handover(to epoch: UInt64) throws -> EpochHandover?
+  /// Calls `body` for each stored handover up to an epoch. A snapshot has only those that change
+  /// the validators.
+  func forEachHandover(through epoch: UInt64, _ body: (EpochHandover) throws -> Void) throws
 }
 
 /// A ledger read through a node's HTTP API.
@@ -57,6 +60,22 @@ struct NodeLedger: LedgerSource {
     guard let value = page["epochs"]?.array?.first else { return nil }
     let record = try LedgerFile.epoch(fromAPI: value, of: chain)
     return record.epoch == epoch ? record.handover : nil
+  }
+
+  func forEachHandover(through epoch: UInt64, _ body: (EpochHandover) throws -> Void) throws {
+    var next = LedgerTrust.firstEpoch + 1
+    while next <= epoch {
+      let page = try client.get("/v1/ledger/epochs?from=\(next)&limit=\(Self.pageMax)")
+      guard let values = page["epochs"]?.array, !values.isEmpty else { return }
+      for value in values {
+        let record = try LedgerFile.epoch(fromAPI: value, of: chain)
+        guard record.epoch >= next else {
+          throw LedgerProofError.format("the node's epochs are out of order")
+        }
+        next = record.epoch + 1
+        if record.epoch <= epoch, let handover = record.handover { try body(handover) }
+      }
+    }
   }
 }
 
@@ -108,22 +127,38 @@ struct StoredLedger: LedgerSource {
   }
 
   func handover(to epoch: UInt64) throws -> EpochHandover? {
-    let record = try reader.snapshot { (reads) throws(LedgerError) in try reads.epoch(epoch) }
-    guard let record, let certificate = record.handover else { return nil }
+    try reader.snapshot { (reads) throws(LedgerError) in try reads.epoch(epoch) }
+      .flatMap(Self.handover)
+  }
+
+  func forEachHandover(through epoch: UInt64, _ body: (EpochHandover) throws -> Void) throws {
+    let records = try reader.snapshot { (reads) throws(LedgerError) in try reads.epochs() }
+    try records.filter { $0.epoch <= epoch }.compactMap(Self.handover).forEach(body)
+  }
+
+  private static func handover(of record: LedgerEpoch) -> EpochHandover? {
+    guard let certificate = record.handover else { return nil }
     return EpochHandover(
       boundary: record.parent.hash, validators: record.validators, certificate: certificate)
   }
 }
 
 extension LedgerSource {
-  /// Blocks per page.
-  private static var pageMax: Int { 64 }
+  /// Blocks or epochs per page.
+  fileprivate static var pageMax: Int { 64 }
 
-  /// Calls `body` for each export line after the header, from the first block. Stops early at an
-  /// epoch without a certified handover, and returns its number.
-  func forEachLine(_ body: (LedgerLine) throws -> Void) throws -> UInt64? {
-    var epoch = LedgerTrust.firstEpoch
-    var next: UInt64 = 1
+  /// Returns the first block of a ledger that is pruned or from a snapshot; `nil` if it is whole.
+  func firstRetainedHeader() throws -> BlockHeader? {
+    try blocks(from: 1, count: 1).map(\.block.header).first { $0.height > 1 }
+  }
+
+  /// Calls `body` for each export line after the header, by default from block 1. Stops early at
+  /// an epoch without a certified handover, and returns its number.
+  func forEachLine(
+    from first: BlockHeader? = nil, _ body: (LedgerLine) throws -> Void
+  ) throws -> UInt64? {
+    var epoch = first?.epoch ?? LedgerTrust.firstEpoch
+    var next = first?.height ?? 1
     while true {
       let page = try blocks(from: next, count: Self.pageMax)
       guard let last = page.last?.block.header.height else { return nil }
