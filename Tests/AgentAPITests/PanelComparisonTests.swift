@@ -236,7 +236,24 @@ struct PanelComparisonTests {
     #expect(Self.grades(view) == [false, false, false])
   }
 
-  @Test func `arguments are not those of a winning tool that lacks one of them`() {
+  @Test(arguments: [
+    #"[{"q":"17 * 23","limit":5}]"#, #"{"q":"17 * 23","limit":5"#, "{'q': '17 * 23', 'limit': 5}",
+    "f", "f(limit=5)",
+  ])
+  func `a malformed call is refused as a truth, and can be corrected`(malformed: String) throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls(#"[{"q":"17 * 23","limit":5}]"#)
+    panel.replyAll(path, call, call, call)
+    let refused: JSONValue = ["value": .string(malformed)]
+    #expect(panel.fixture.send(.put, path + "/truth", refused.compactText).status == 422)
+    let fenced = "```json\n" + #"{"name":"f","arguments":{"q":"17 * 23","limit":5}}"# + "\n```"
+    let truth: JSONValue = ["value": .string(fenced)]
+    let view = panel.fixture.must(.put, path + "/truth", truth.compactText)
+    #expect(Self.grades(view) == [true, true, true])
+  }
+
+  @Test(arguments: ["Oslo", "Bergen"])
+  func `arguments are not those of a winning tool that lacks one of them`(city: String) {
     let tools = ["book", "cancel"].map { name -> JSONValue in
       ["type": "function", "function": ["name": .string(name)]]
     }
@@ -244,10 +261,11 @@ struct PanelComparisonTests {
     let path = panel.ask(["chat": chat, "compare": ["/city"], "askEveryone": .bool(true)])
     let book: JSONValue = ["toolCalls": [["name": "book", "arguments": ["city": "Oslo"]]]]
     let arguments: JSONValue = ["city": "Oslo", "id": "7"]
-    panel.replyAll(path, book, book, ["toolCalls": [["name": "cancel", "arguments": arguments]]])
+    let cancel: JSONValue = ["name": "cancel", "arguments": ["city": .string(city), "id": "7"]]
+    panel.replyAll(path, book, book, ["toolCalls": [cancel]])
     let truth: JSONValue = ["value": .string(arguments.compactText)]
     let view = panel.fixture.must(.put, path + "/truth", truth.compactText)
-    #expect(Self.grades(view) == [false, false, true])
+    #expect(Self.grades(view) == [false, false, city == "Oslo"])
   }
 
   @Test func `a second truth cannot add an alias`() {

@@ -54,6 +54,11 @@ package struct TruthMatcher {
     return truths.map { matches(of: $0, among: drafts) }
   }
 
+  /// Returns the first reply with a call whose arguments the data can be.
+  package func indexOfReply(taking data: JSONValue, among replies: [Calls]) -> Int? {
+    replies.firstIndex { calls in calls.first.map { mayBeArguments(data, of: $0) } ?? false }
+  }
+
   private func matches(of truth: Truth, among drafts: [Draft]) -> [Int] {
     let isNamed = truth.calls.first?["name"] != nil
     let readings = isNamed ? [truth.calls] : readings(of: truth, among: drafts)
@@ -85,7 +90,8 @@ package struct TruthMatcher {
       return .present(["name": call["name"], "arguments": stated])
     }
     // A data set may have further fields, which do not matter if others are compared.
-    if let data, let call = drafts.first?.calls.first,
+    if let data, indexOfReply(taking: data, among: drafts.map(\.calls)) == nil,
+      let call = drafts.first?.calls.first,
       selection(in: data, schema(call, 1), fillsNulls: false) != nil
     {
       readings.append(.present(["name": call["name"], "arguments": data]))

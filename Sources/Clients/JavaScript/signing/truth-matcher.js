@@ -27,7 +27,8 @@ export function callsOfOutput(data) {
  * @param {string} truth @param {Fields[]} stated @param {Fields[][]} replies @param {Fields} prompt */
 export function matches(truth, stated, replies, prompt) {
   const drafts = replies.map((calls) => partsOf(calls, prompt));
-  const readings = stated[0]?.name ? [stated] : readingsOf(truth, replies, drafts, prompt);
+  const data = stated[0]?.arguments ?? parsedExactly(truth);
+  const readings = stated[0]?.name ? [stated] : readingsOf(truth, data, replies, drafts, prompt);
   const found = readings.flatMap((reading) => {
     const expected = partsOf(reading, prompt);
     const right = [...drafts.keys()].filter((index) => agree(expected, drafts[index]));
@@ -38,10 +39,9 @@ export function matches(truth, stated, replies, prompt) {
 }
 
 /** Returns the calls for which a truth without a tool's name may stand, in the order of the drafts.
- * @param {string} truth @param {Fields[][]} replies @param {Part[][]} drafts @param {Fields} prompt
+ * @param {string} truth @param {any} data @param {Fields[][]} replies @param {Part[][]} drafts @param {Fields} prompt
  * @returns {Fields[][]} */
-function readingsOf(truth, replies, drafts, prompt) {
-  const data = parsedExactly(truth);
+function readingsOf(truth, data, replies, drafts, prompt) {
   // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
   const winnerCallsTool = Boolean(replies[0]?.[0]?.name);
   const selecting = toolsWithSelection(drafts.flat());
@@ -56,6 +56,7 @@ function readingsOf(truth, replies, drafts, prompt) {
     return [[{ ...call, arguments: { [name]: valueLike(value, truth) } }]];
   });
   // A data set may have further fields, which do not matter if others are compared.
+  if (replies.some(([call]) => call && mayBeArguments(data, call, prompt))) return readings;
   const winning = replies[0]?.[0];
   const hasCompared = winning && selectionOf(data, schemaOf(winning.name, prompt), pointersOf(prompt), false);
   return hasCompared ? [...readings, [{ ...winning, arguments: data }]] : readings;

@@ -42,15 +42,23 @@ export function truthKeys(truth, prompt, stored) {
   }
   const texts = drafts.filter((draft) => !callsIn(draft.toolCalls));
   const stating = texts.find(({ value }) => value === truth) ?? texts.find(({ content }) => content === truth);
-  const named = requestKind(prompt) === requestKinds.tools ? callsIn(parsedExactly(truth)) : undefined;
+  const data = parsedTruth(truth);
+  const named = requestKind(prompt) === requestKinds.tools ? callsIn(data) : undefined;
   // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
-  const candidates = stating && !isData(parsedExactly(truth)) ? texts : drafts;
+  const candidates = stating && !isData(data) ? texts : drafts;
   const replies = candidates.map((draft) => callsOrOutput(draft, prompt));
-  const right = matches(truth, named ?? callsOfOutput(parsedExactly(truth)), replies, prompt);
+  const right = matches(truth, named ?? callsOfOutput(data), replies, prompt);
   const mayBeText = !named && right.every((index) => texts.includes(candidates[index]));
   const isStating = (/** @type {Fields} */ draft) =>
     stating && mayBeText && texts.includes(draft) && (keyOf(draft) === keyOf(stating) || isText(draft, truth));
   return [...new Set(candidates.filter((draft, index) => right.includes(index) || isStating(draft)).map(keyOf))];
+}
+
+/** A JSON object or list may be in a Markdown code fence.
+ * @param {string} truth */
+function parsedTruth(truth) {
+  const code = /^```[A-Za-z]*([^A-Za-z].*)```$/s.exec(truth.trim())?.[1];
+  return parsedExactly(code && isData(parsedExactly(code)) ? code : truth);
 }
 
 /** A node gives a short text a value, and an SDK does not.

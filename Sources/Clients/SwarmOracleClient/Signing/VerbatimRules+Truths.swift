@@ -2,6 +2,7 @@ internal import JSONSchema
 package import JSONText
 internal import Operations
 internal import PanelCore
+internal import Replies
 
 /// The keys of a ground truth. Members may normalize their answers, so they are those of the drafts
 /// that state it.
@@ -24,7 +25,8 @@ extension VerbatimRules {
     let texts = drafts.filter { calls(of: $0).isEmpty }
     let stating =
       texts.first { $0["value"]?.string == truth } ?? texts.first { $0["content"]?.string == truth }
-    let data = JSONValue(parsing: truth)
+    let isFencedData = ReplyText.isClosedJSON(truth[...])
+    let data = JSONValue(parsing: isFencedData ? ReplyText.withoutFence(truth[...]) : truth[...])
     let named = RequestKind(ofPrompt: prompt) == .tools ? data.flatMap(calls(in:)) : nil
     // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
     let candidates = stating != nil && data.map(isData) != true ? texts : drafts

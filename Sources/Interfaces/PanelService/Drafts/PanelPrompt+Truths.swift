@@ -26,23 +26,29 @@ extension PanelPrompt {
       let mayBeShort = !callableTools.isEmpty && truth.calls.isEmpty
       let short = mayBeShort ? try? key(ofTruth: truth.text, beside: [:]) : nil
       let isShort = short != nil && textKeys.contains(short)
-      let key = try key(ofTruth: truth.text, beside: isShort ? [:] : Self.model(among: drafts))
+      let model = isShort ? [:] : model(for: truth, among: drafts, replies)
+      let key = try key(ofTruth: truth.text, beside: model)
       let textKey = storedKeys.firstIndex(of: key).flatMap { textKeys[$0] } ?? key
       let right = drafts.indices.filter {
         textKeys[$0] == textKey || (!isShort && matches.contains($0))
       }
-      let rightKeys = right.compactMap { storedKeys[$0] }
-      // The own key assumes the winner's tool, but the arguments may be those of another.
-      let isOfWrongDraft = !right.isEmpty && storedKeys.contains(key) && !rightKeys.contains(key)
-      return isOfWrongDraft ? rightKeys : [key] + rightKeys
+      return [key] + right.compactMap { storedKeys[$0] }
     }
   }
 
-  /// Returns the draft whose fields a partial truth refers to: the winner, unless it omits a
-  /// compared field that another has.
-  private static func model(among drafts: [JSONValue]) -> JSONValue {
+  /// Returns the draft whose fields a partial truth refers to: the winner, unless the truth has the
+  /// arguments of another tool, or the winner omits a compared field that another draft has.
+  private func model(
+    for truth: TruthMatcher.Truth, among drafts: [JSONValue], _ replies: [TruthMatcher.Calls]
+  ) -> JSONValue {
     let tool = { (draft: JSONValue) in draft["toolCalls"]?.array?.first?["name"] }
     guard let winner = drafts.first else { return [:] }
+    if let call = truth.calls.first, call["name"] == nil, let data = call["arguments"],
+      let index = matcher.indexOfReply(taking: data, among: replies),
+      let other = tool(drafts[index]), other != tool(winner)
+    {
+      return drafts[index]
+    }
     guard winner["unmatched"] != nil else { return winner }
     let complete = drafts.first {
       $0["fields"] != nil && $0["unmatched"] == nil && tool($0) == tool(winner)
@@ -69,7 +75,7 @@ extension PanelPrompt {
   }
 
   private func calls(inTruthText truth: String) -> TruthMatcher.Calls {
-    (try? calls(inTruth: JSONValue(parsing: truth)))
+    (try? calls(inTruth: JSONValue(parsing: Self.withoutFence(truth))))
       ?? TruthMatcher.calls(ofOutput: data(inText: truth))
   }
 
@@ -95,7 +101,7 @@ extension PanelPrompt {
       return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
     let call = draft["toolCalls"]?.array?.first
-    let parsed = JSONValue(parsing: truth)
+    let parsed = JSONValue(parsing: Self.withoutFence(truth))
     if let calls = try calls(inTruth: parsed) {
       try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
       return key(ofCalls: calls)
@@ -115,12 +121,22 @@ extension PanelPrompt {
       let decision = SchemaCheck.decision(stating: truth, for: fields[0])
     else {
       // The panel has called a tool where it should have answered.
-      if call != nil, !requiresTool { return try key(ofTruth: truth, beside: [:]) }
+      if call != nil, !requiresTool, !isMalformedCall(truth) {
+        return try key(ofTruth: truth, beside: [:])
+      }
       throw APIProblem(
         field: "value", rule: "format", "must be a JSON object with the compared fields")
     }
     guard let call else { return decision.compactText }
     return SchemaCheck.key(ofCalls: [call], decision: { _ in decision }, labels: { _ in nil })
+  }
+
+  /// Whether a truth that is no valid call was probably meant as one, and not as a short answer.
+  private func isMalformedCall(_ truth: String) -> Bool {
+    let text = Self.withoutFence(truth)
+    let isData = text.first == "{" || text.first == "[" || text.hasPrefix("```")
+    let name = String(text.prefix { $0 != "(" })
+    return isData || callableTools.contains { $0["name"]?.string == name }
   }
 
   /// Returns the decision of a draft with one call or object. A signed one may not list its fields.

@@ -39,16 +39,18 @@ def matches(truth: str, stated: list[Fields], replies: list[list[Fields]], promp
     drafts = [_parts(calls, prompt) for calls in replies]
     is_named = any(call["name"] for call in stated)
     found = []
-    for reading in [stated] if is_named else _readings(truth, replies, drafts, prompt):
+    data = stated[0]["arguments"] if stated else parsed(truth)
+    for reading in [stated] if is_named else _readings(truth, data, replies, drafts, prompt):
         expected = _parts(reading, prompt)
         found += [(reading[0]["name"], index) for index, parts in enumerate(drafts) if _agree(expected, parts)]
     # Calls of different tools are different answers, even with the same arguments.
     return sorted({index for tool, index in found if tool == found[0][0]})
 
 
-def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]], prompt: Fields) -> list[list[Fields]]:
+def _readings(
+    truth: str, data: Any, replies: list[list[Fields]], drafts: list[list[_Part]], prompt: Fields
+) -> list[list[Fields]]:
     """Returns the calls for which a truth without a tool's name may stand, in the order of the drafts."""
-    data = parsed(truth)
     # Beside a reply in words, "Paris" is a short answer and not the argument of a search.
     winner_calls_tool = any(call["name"] for calls in replies[:1] for call in calls)
     selecting = _tools_with_selection([part for parts in drafts for part in parts])
@@ -64,7 +66,8 @@ def _readings(truth: str, replies: list[list[Fields]], drafts: list[list[_Part]]
             stated = {name: _value_like(value, truth) for name, value in decided.items()}
             readings.append([call | {"arguments": stated}])
     # A data set may have further fields, which do not matter if others are compared.
-    for call in replies[0][:1] if replies else []:
+    fits_a_call = any(_may_be_arguments(data, calls[0], prompt) for calls in replies if calls)
+    for call in replies[0][:1] if replies and not fits_a_call else []:
         if _selection(data, _schema(call, prompt), pointers_of(prompt), fills_nulls=False):
             readings.append([call | {"arguments": data}])
     return readings

@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+from typing import Any
+
 from .canonical import parsed
 from .draft_keys import calls_in, is_data
 from .statements import TOOLS, TYPED, request_kind
@@ -34,15 +37,22 @@ def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
         return list(dict.fromkeys(_key(draft) for draft in drafts if not calls_in(draft.get("toolCalls"))))
     texts = [draft for draft in drafts if not calls_in(draft.get("toolCalls"))]
     stating = next((text for field in ("value", "content") for text in texts if text.get(field) == truth), None)
-    named = calls_in(parsed(truth)) if request_kind(prompt) == TOOLS else []
+    data = _parsed_truth(truth)
+    named = calls_in(data) if request_kind(prompt) == TOOLS else []
     # A member that says "Paris" shows that it is a short answer, and not the argument of a search.
-    candidates = texts if stating and not is_data(parsed(truth)) else drafts
+    candidates = texts if stating and not is_data(data) else drafts
     replies = [_calls_or_output(draft, prompt) for draft in candidates]
-    right = matches(truth, named or calls_of_output(parsed(truth)), replies, prompt)
+    right = matches(truth, named or calls_of_output(data), replies, prompt)
     if stating and not named and all(candidates[index] in texts for index in right):
         same = [text for text in texts if _key(text) == _key(stating) or _is_text(text, truth)]
         right += [index for index, draft in enumerate(candidates) if draft in same]
     return list(dict.fromkeys(_key(candidates[index]) for index in sorted(right)))
+
+
+def _parsed_truth(truth: str) -> Any:
+    """A JSON object or list may be in a Markdown code fence."""
+    fenced = re.fullmatch(r"```[A-Za-z]*([^A-Za-z].*)```", truth.strip(), re.DOTALL)
+    return parsed(fenced[1] if fenced and is_data(parsed(fenced[1])) else truth)
 
 
 def _is_text(draft: Fields, truth: str) -> bool:
