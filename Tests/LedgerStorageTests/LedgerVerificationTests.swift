@@ -52,6 +52,15 @@ import Wire
     report.findings.map(\.description)
   }
 
+  @Test func `a page of epochs continues after one that is not stored`() throws {
+    let directory = try LedgerVerificationTests.twoEpochs()
+    try tamper(directory, "DELETE FROM epochs WHERE epoch = 0")
+    let ledger = try LedgerDatabase.open(directory)
+    #expect(try ledger.reads.epochs(from: 0, count: 1).map(\.epoch) == [1])
+    #expect(try ledger.reads.epochs(from: 2, count: 1).isEmpty)
+    try ledger.close()
+  }
+
   @Test func `a valid ledger is certified up to its tip`() throws {
     let directory = try LedgerVerificationTests.twoEpochs()
     let report = try LedgerVerificationTests.verify(directory)

@@ -179,9 +179,13 @@ package struct LedgerReads {
 
   // MARK: Epochs and metadata
 
-  /// Returns all known epochs, in order.
-  package func epochs() throws(LedgerError) -> [LedgerEpoch] {
-    try select("SELECT \(StoredEpoch.columns) FROM epochs ORDER BY epoch", [], StoredEpoch.decoded)
+  /// Returns the known epochs in order, by default all. A snapshot leaves gaps between them.
+  package func epochs(
+    from first: UInt64 = 0, count: Int = .max
+  ) throws(LedgerError) -> [LedgerEpoch] {
+    try select(
+      "SELECT \(StoredEpoch.columns) FROM epochs WHERE epoch >= ? ORDER BY epoch LIMIT ?",
+      [.integer(Int64(clamping: first)), .integer(Int64(count))], StoredEpoch.decoded)
   }
 
   /// Returns an epoch; `nil` if it is unknown.

@@ -114,13 +114,7 @@ extension SwarmHost: LedgerBackend {
     completion: @escaping (Result<[LedgerEpoch], ReadFault>) -> Void
   ) {
     readLedger(completion) { (reads) throws(LedgerError) in
-      var epochs: [LedgerEpoch] = []
-      var number = max(first, LedgerTrust.firstEpoch)
-      while epochs.count < count, let epoch = try reads.epoch(number) {
-        epochs.append(epoch)
-        number += 1
-      }
-      return epochs
+      try reads.epochs(from: max(first, LedgerTrust.firstEpoch), count: count)
     }
   }
 
