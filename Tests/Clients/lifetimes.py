@@ -240,6 +240,10 @@ class Purge(LifetimeCase):
         self.tool("backup create swarm/node-1 --to backups")
         self.tool("cluster down")
         self.tool("verify swarm")
+        with contextlib.closing(sqlite3.connect(self.data(0) / DATABASES[-1])) as database, database:
+            database.execute(f"UPDATE blocks SET body = x'ff' WHERE height = ({first})")
+        report = self.tool(f"ledger verify --dir swarm/node-1 --genesis {tested_swarm.genesis(self.node)} -o json", 1)
+        self.assertFalse(json.loads(report)["sound"])
 
 
 class Soak(LifetimeCase):

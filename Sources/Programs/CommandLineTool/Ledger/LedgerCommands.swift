@@ -182,6 +182,9 @@ enum LedgerCommands {
       }
     } catch let fault as LedgerProofError {
       findings.append("\(fault)")
+    } catch let error as LedgerError where error.isCorruption {
+      // The check of the records has usually reported it.
+      if findings.isEmpty { findings.append("\(error)") }
     }
     let report = audit.report
     if report.certifiedHeight < report.height {
