@@ -236,12 +236,23 @@ struct PanelComparisonTests {
     #expect(Self.grades(view) == [false, false, false])
   }
 
-  @Test(arguments: [
-    #"[{"q":"17 * 23","limit":5}]"#, #"{"q":"17 * 23","limit":5"#, "{'q': '17 * 23', 'limit': 5}",
-    "f", "f(limit=5)",
-  ])
-  func `a malformed call is refused as a truth, and can be corrected`(malformed: String) throws {
+  @Test func `a list is a short answer beside a tool call`() throws {
     let path = try ask(schema: "{}", asTool: true)
+    let call = try Self.calls(#"[{"q":"17 * 23","limit":5}]"#)
+    panel.replyAll(path, call, call, ["content": "[1, 2, 3]"])
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"[1, 2, 3]"}"#)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
+  @Test(
+    arguments: [
+      #"[{"q":"17 * 23","limit":5}]"#, #"{"q":"17 * 23","limit":5"#, "{'q': '17 * 23', 'limit': 5}",
+      "f", "f(limit=5)", #"{"name":"f","arguments":"{\"q\":"}"#,
+    ], [nil, ["/q"]] as [JSONValue?])
+  func `a malformed call is refused as a truth, and can be corrected`(
+    malformed: String, compare: JSONValue?
+  ) throws {
+    let path = try ask(schema: "{}", compare: compare, asTool: true)
     let call = try Self.calls(#"[{"q":"17 * 23","limit":5}]"#)
     panel.replyAll(path, call, call, call)
     let refused: JSONValue = ["value": .string(malformed)]

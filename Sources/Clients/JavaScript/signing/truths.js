@@ -36,13 +36,13 @@ export function acceptedKeys(truths, prompt, drafts, hasAliases) {
  * @param {string} truth @param {Fields} prompt @param {Fields[]} stored @returns {string[]} */
 export function truthKeys(truth, prompt, stored) {
   const drafts = stored.filter((text) => typeof text.content === "string" || callsIn(text.toolCalls));
-  const namesNoCall = ["[]", '{"tool_calls":[]}'].includes(sortedJSON(parsedExactly(truth)));
+  const data = parsedTruth(truth);
+  const namesNoCall = ["[]", '{"tool_calls":[]}'].includes(sortedJSON(data));
   if (namesNoCall && requestKind(prompt) === requestKinds.tools) {
     return [...new Set(drafts.filter((draft) => !callsIn(draft.toolCalls)).map(keyOf))];
   }
   const texts = drafts.filter((draft) => !callsIn(draft.toolCalls));
   const stating = texts.find(({ value }) => value === truth) ?? texts.find(({ content }) => content === truth);
-  const data = parsedTruth(truth);
   const named = requestKind(prompt) === requestKinds.tools ? callsIn(data) : undefined;
   // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
   const candidates = stating && !isData(data) ? texts : drafts;
@@ -57,7 +57,7 @@ export function truthKeys(truth, prompt, stored) {
 /** A JSON object or list may be in a Markdown code fence.
  * @param {string} truth */
 function parsedTruth(truth) {
-  const code = /^```[A-Za-z]*([^A-Za-z].*)```$/s.exec(truth.trim())?.[1];
+  const code = /^```[^\s{[]*([\s{[].*)```$/s.exec(truth.trim())?.[1];
   return parsedExactly(code && isData(parsedExactly(code)) ? code : truth);
 }
 

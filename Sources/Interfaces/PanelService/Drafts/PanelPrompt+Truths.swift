@@ -32,6 +32,11 @@ extension PanelPrompt {
       let right = drafts.indices.filter {
         textKeys[$0] == textKey || (!isShort && matches.contains($0))
       }
+      // A truth is final, so a typing error must not grade every member wrong.
+      if right.isEmpty, !storedKeys.contains(key), isMalformed(truth, among: replies) {
+        throw APIProblem(
+          field: "value", rule: "format", "looks like JSON or a tool call, but is not valid")
+      }
       return [key] + right.compactMap { storedKeys[$0] }
     }
   }
@@ -58,7 +63,8 @@ extension PanelPrompt {
 
   /// Whether a truth accepts every reply that calls no tool.
   func namesNoCall(_ truth: String) -> Bool {
-    comparesDecisions && form == nil && !callableTools.isEmpty && GroundTruth.namesNoCall(truth)
+    comparesDecisions && form == nil && !callableTools.isEmpty
+      && GroundTruth.namesNoCall(Self.withoutFence(truth))
   }
 
   private func keysOfDraftsWithoutCall(_ drafts: [JSONValue]) -> [String] {
@@ -121,9 +127,7 @@ extension PanelPrompt {
       let decision = SchemaCheck.decision(stating: truth, for: fields[0])
     else {
       // The panel has called a tool where it should have answered.
-      if call != nil, !requiresTool, !isMalformedCall(truth) {
-        return try key(ofTruth: truth, beside: [:])
-      }
+      if call != nil, !requiresTool { return try key(ofTruth: truth, beside: [:]) }
       throw APIProblem(
         field: "value", rule: "format", "must be a JSON object with the compared fields")
     }
@@ -131,12 +135,23 @@ extension PanelPrompt {
     return SchemaCheck.key(ofCalls: [call], decision: { _ in decision }, labels: { _ in nil })
   }
 
-  /// Whether a truth that is no valid call was probably meant as one, and not as a short answer.
-  private func isMalformedCall(_ truth: String) -> Bool {
-    let text = Self.withoutFence(truth)
-    let isData = text.first == "{" || text.first == "[" || text.hasPrefix("```")
-    let name = String(text.prefix { $0 != "(" })
-    return isData || callableTools.contains { $0["name"]?.string == name }
+  /// Whether a truth was probably meant as a call or an object, but is none.
+  private func isMalformed(_ truth: TruthMatcher.Truth, among replies: [TruthMatcher.Calls]) -> Bool
+  {
+    guard comparesDecisions, wantsJSON || !callableTools.isEmpty else { return false }
+    if truth.calls.contains(where: { $0["arguments"]?.string != nil }) { return true }
+    let text = Self.withoutFence(truth.text)
+    guard let data = JSONValue(parsing: text) else {
+      let opensObject = text.first { $0 != "[" && !$0.isWhitespace } == "{" && text.contains(":")
+      let name = String(text.prefix { $0 != "(" })
+      return opensObject || callableTools.contains { $0["name"]?.string == name }
+    }
+    // A list of arguments does not say which tools are called.
+    guard let item = data.array?.first, item.object != nil, item["arguments"] == nil else {
+      return false
+    }
+    let toolReplies = replies.filter { $0.first?["name"] != nil }
+    return matcher.indexOfReply(taking: item, among: toolReplies) != nil
   }
 
   /// Returns the decision of a draft with one call or object. A signed one may not list its fields.

@@ -33,11 +33,11 @@ def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields], *, ha
 def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
     """Returns the distinct keys of the drafts that state a truth, in their order."""
     drafts = [text for text in stored if isinstance(text.get("content"), str) or calls_in(text.get("toolCalls"))]
-    if request_kind(prompt) == TOOLS and parsed(truth) in ([], {"tool_calls": []}):
+    data = _parsed_truth(truth)
+    if request_kind(prompt) == TOOLS and data in ([], {"tool_calls": []}):
         return list(dict.fromkeys(_key(draft) for draft in drafts if not calls_in(draft.get("toolCalls"))))
     texts = [draft for draft in drafts if not calls_in(draft.get("toolCalls"))]
     stating = next((text for field in ("value", "content") for text in texts if text.get(field) == truth), None)
-    data = _parsed_truth(truth)
     named = calls_in(data) if request_kind(prompt) == TOOLS else []
     # A member that says "Paris" shows that it is a short answer, and not the argument of a search.
     candidates = texts if stating and not is_data(data) else drafts
@@ -51,7 +51,7 @@ def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
 
 def _parsed_truth(truth: str) -> Any:
     """A JSON object or list may be in a Markdown code fence."""
-    fenced = re.fullmatch(r"```[A-Za-z]*([^A-Za-z].*)```", truth.strip(), re.DOTALL)
+    fenced = re.fullmatch(r"```[^\s{\[]*([\s{\[].*)```", truth.strip(), re.DOTALL)
     return parsed(fenced[1] if fenced and is_data(parsed(fenced[1])) else truth)
 
 
