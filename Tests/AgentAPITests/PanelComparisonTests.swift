@@ -247,7 +247,7 @@ struct PanelComparisonTests {
   @Test(
     arguments: [
       #"[{"q":"17 * 23","limit":5}]"#, #"{"q":"17 * 23","limit":5"#, "{'q': '17 * 23', 'limit': 5}",
-      "f", "f(limit=5)", #"{"name":"f","arguments":"{\"q\":"}"#,
+      "f", "f(limit=5)", "```json\n{}", #"{"name":"f","arguments":"{\"q\":"}"#,
     ], [nil, ["/q"]] as [JSONValue?])
   func `a malformed call is refused as a truth, and can be corrected`(
     malformed: String, compare: JSONValue?

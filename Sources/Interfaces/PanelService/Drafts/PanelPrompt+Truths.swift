@@ -143,8 +143,10 @@ extension PanelPrompt {
     let text = Self.withoutFence(truth.text)
     guard let data = JSONValue(parsing: text) else {
       let opensObject = text.first { $0 != "[" && !$0.isWhitespace } == "{" && text.contains(":")
+      let hasUnclosedFence = text.hasPrefix("```")
       let name = String(text.prefix { $0 != "(" })
-      return opensObject || callableTools.contains { $0["name"]?.string == name }
+      let namesTool = callableTools.contains { $0["name"]?.string == name }
+      return opensObject || hasUnclosedFence || namesTool
     }
     // A list of arguments does not say which tools are called.
     guard let item = data.array?.first, item.object != nil, item["arguments"] == nil else {
