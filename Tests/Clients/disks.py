@@ -121,7 +121,7 @@ class WithPeers(DiskCase):
         self.up("4")
         self.until(lambda: self.send("GET", "/v1/ledger/head")["epoch"] > 1)
         ledger = self.node / "data/finality/ledger/ledger.db"
-        losses = "epochs WHERE epoch = (SELECT max(epoch) FROM epochs)", "cut", "rows"
+        losses = "epochs WHERE epoch = (SELECT max(epoch) FROM epochs)", "cut", "rows", "executed"
         for loss, repairs_offline in itertools.product(losses, (False, True)):
             paths = self.write()
             self.tool("verify swarm/node-1")

@@ -136,8 +136,13 @@ extension LedgerReads {
         findings.append(LedgerFinding("cut", lane.name, "it is missing"))
       }
     }
+    guard let height = try executedTip()?.height else {
+      let hasRows = try !select("SELECT 1 FROM rows UNION ALL SELECT 1 FROM packs LIMIT 1", [])
+        .isEmpty
+      if hasRows { findings.append(LedgerFinding("executed", "tip", "it is missing")) }
+      return findings
+    }
     // An epoch is stored when the block before it is executed.
-    guard let height = try executedTip()?.height else { return findings }
     if let number = try (header(at: height + 1) ?? header(at: height))?.epoch,
       try epoch(number) == nil
     {
