@@ -215,6 +215,9 @@ class Purge(LifetimeCase):
             proof = self.read(f"/proofs/row/agent/{self.members[0]['id']}", node)
             (self.home / f"proof-{node}.json").write_text(json.dumps(proof))
 
+        def has_caught_up(node):
+            return self.query(node, DATABASES[-1], "SELECT count(*) FROM blocks WHERE height > 64")[0][0] > 1
+
         self.restart(3, keep_lanes)
         prove(0)
         self.retain_all(1)
@@ -232,6 +235,8 @@ class Purge(LifetimeCase):
             self.until(lambda node=node: prove(node) or True)
         for node in range(4):
             self.tool(f"verify-proof proof-{node}.json --genesis {tested_swarm.genesis(self.node)}")
+            # A node forwards requests until it has opened the swarm, so a proof may come from another.
+            eventually(lambda node=node: has_caught_up(node), ignoring=(ValueError, sqlite3.Error))
             for source in f"--api {self.apis[node]}", f"--dir swarm/node-{node + 1}":
                 ledger = f"{source} --genesis {tested_swarm.genesis(self.node)}"
                 self.assertIn("earlier ones are not stored", self.tool(f"ledger verify {ledger}"))
@@ -244,6 +249,12 @@ class Purge(LifetimeCase):
             database.execute(f"UPDATE blocks SET body = x'ff' WHERE height = ({first})")
         report = self.tool(f"ledger verify --dir swarm/node-1 --genesis {tested_swarm.genesis(self.node)} -o json", 1)
         self.assertFalse(json.loads(report)["sound"])
+        # A node that has just installed a snapshot has one block, without a certificate.
+        with contextlib.closing(sqlite3.connect(self.data(1) / DATABASES[-1])) as database, database:
+            database.execute(f"DELETE FROM blocks WHERE height > ({first})")
+            database.execute("UPDATE blocks SET certificate = NULL, certificate_checksum = NULL")
+        report = self.tool(f"ledger verify --dir swarm/node-2 --genesis {tested_swarm.genesis(self.node)}", 1)
+        self.assertIn("retry when the node has caught up", report)
 
 
 class Soak(LifetimeCase):

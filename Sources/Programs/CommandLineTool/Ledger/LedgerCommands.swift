@@ -174,6 +174,7 @@ enum LedgerCommands {
     var uncertifiedEpoch: UInt64?
     do {
       if arguments.positional.isEmpty {
+        try LedgerCommands.requireBlockAfterSnapshot(arguments)
         findings += try LedgerCommands.storedFindings(arguments, trust)
         uncertifiedEpoch = try LedgerCommands.audit(
           LedgerArguments.source(arguments), trust, &audit)
@@ -201,6 +202,18 @@ enum LedgerCommands {
       console.write(LedgerCommands.text(report, findings, console))
     }
     return findings.isEmpty ? ExitStatus.success : ExitStatus.failure
+  }
+
+  /// A snapshot's block has no certificate, so it can only be verified with a later one.
+  private static func requireBlockAfterSnapshot(_ arguments: ArgumentList) throws {
+    // The checks that follow report blocks that cannot be read.
+    let blocks = (try? LedgerArguments.source(arguments).blocks(from: 1, count: 2)) ?? []
+    guard blocks.count == 1, blocks[0].block.header.height > 1, blocks[0].certificate == nil else {
+      return
+    }
+    throw WorkFailure(
+      "the ledger has only the block of its snapshot, which a later block certifies:"
+        + " retry when the node has caught up")
   }
 
   /// Returns the problems in the records of the database that `--dir` names.
