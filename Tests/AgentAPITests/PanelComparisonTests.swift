@@ -247,7 +247,10 @@ struct PanelComparisonTests {
   @Test(
     arguments: [
       #"[{"q":"17 * 23","limit":5}]"#, #"{"q":"17 * 23","limit":5"#, "{'q': '17 * 23', 'limit': 5}",
-      "f", "f(limit=5)", "```json\n{}", #"{"name":"f","arguments":"{\"q\":"}"#,
+      "f", "f(limit=5)", "[f (limit=5)]", #"{"name":"f","arguments":"{\"q\":"}"#,
+      #"{"name":"f","arguments":["17 * 23",5]}"#, #"{"toolCalls":[]}"#, #"{"f":{"limit":5}}"#,
+      #"{"function_call":{"name":"f","arguments":{}}}"#, #""{\"limit\":5}""#, #""limit":5}"#,
+      #"<tool_call>{"name":"f","arguments":{}}</tool_call>"#,
     ], [nil, ["/q"]] as [JSONValue?])
   func `a malformed call is refused as a truth, and can be corrected`(
     malformed: String, compare: JSONValue?
@@ -261,6 +264,37 @@ struct PanelComparisonTests {
     let truth: JSONValue = ["value": .string(fenced)]
     let view = panel.fixture.must(.put, path + "/truth", truth.compactText)
     #expect(Self.grades(view) == [true, true, true])
+  }
+
+  @Test(arguments: [
+    ("```json ", "```"), ("```json", "```"), ("``` json \n", "\n```"), ("~~~json\n", "\n~~~"),
+    ("````\r\n", "\r\n````"), ("`", "`"), ("\u{FEFF}", ""), ("```json\n", ""),
+  ])
+  func `a call is read in any fence`(opening: String, closing: String) throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let wrong = try Self.calls(#"[{"code":"x"}]"#)
+    panel.replyAll(path, wrong, wrong, try Self.calls(#"[{"code":"```y```"}]"#))
+    let call = #"{"name":"f","arguments":{"code":"```y```"}}"#
+    let truth: JSONValue = ["value": .string(opening + call + closing)]
+    let view = panel.fixture.must(.put, path + "/truth", truth.compactText)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
+  @Test func `a reply with the same fence as the truth is right`() throws {
+    let path = try ask(schema: "{}", asTool: true)
+    let fenced = "~~~\n[1, 2]\n~~~"
+    let reply: JSONValue = ["content": .string(fenced)]
+    panel.replyAll(path, reply, reply, ["content": "[2]"])
+    let truth: JSONValue = ["value": .string(fenced)]
+    let view = panel.fixture.must(.put, path + "/truth", truth.compactText)
+    #expect(Self.grades(view) == [true, true, false])
+  }
+
+  @Test func `the name of a tool that nobody has called is a short answer`() throws {
+    let path = try ask(schema: "{}", asTool: true)
+    panel.replyAll(path, "e", "e", "g")
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"f","aliases":["g"]}"#)
+    #expect(Self.grades(view) == [false, false, true])
   }
 
   @Test(arguments: ["Oslo", "Bergen"])

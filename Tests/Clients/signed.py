@@ -414,7 +414,7 @@ class Panels(Case):
     def test_a_refused_truth_can_be_corrected(self):
         self.asker.panels.put("swarm", members=[agent.agents.me().id for agent in self.agents])
         tool = {"type": "function", "function": {"name": "now"}}
-        chat = {"messages": [{"role": "user", "content": "What time is it?"}], "tools": [tool]}
+        chat = {"messages": [{"role": "user", "content": "What time is it, in JSON?"}], "tools": [tool]}
         consultation = self.asker.consultations.create(chat=chat, ask_everyone=True).id
         call = {"name": "now", "arguments": {}}
         for agent in self.agents:
@@ -423,6 +423,8 @@ class Panels(Case):
         self.asker.consultations.get(consultation, wait_milliseconds=30_000)
         with self.assertRaisesRegex(SwarmOracleError, "must have the field arguments"):
             self.asker.consultations.resolve(consultation, value='{"name":"now"}')
+        with self.assertRaisesRegex(SwarmOracleError, "without any text around it"):
+            self.asker.consultations.resolve(consultation, value="The arguments are {}")
         self.asker.consultations.resolve(consultation, value=json.dumps(call))
         self.assertEqual(self.grades(consultation), [True] * 3)
 

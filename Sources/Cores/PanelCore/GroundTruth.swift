@@ -44,7 +44,23 @@ package struct GroundTruth {
 
   /// Whether a declared truth is the empty list of tool calls.
   package static func namesNoCall(_ truth: String) -> Bool {
-    let parsed = JSONValue(parsing: truth)
+    let parsed = JSONValue(parsing: withoutFence(truth))
     return (parsed?["tool_calls"] ?? parsed) == []
+  }
+
+  /// Returns a JSON object or list without the Markdown fence or span around it, and any other
+  /// truth as it is. The signing SDKs must read the same truths.
+  package static func withoutFence(_ truth: String) -> String {
+    let isBlank = { (character: Character) in character.isWhitespace || character == "\u{FEFF}" }
+    let isMarkup = { (character: Character) in isBlank(character) || "`~".contains(character) }
+    var code = truth.drop(while: isBlank)
+    if code.starts(with: "```") || code.starts(with: "~~~") {
+      let fromLanguage = code.drop { "`~ ".contains($0) }
+      code = fromLanguage.drop { !$0.isWhitespace && !"{[".contains($0) }
+    }
+    code = code.drop(while: isMarkup)
+    while let last = code.last, isMarkup(last) { code.removeLast() }
+    let data = JSONValue(parsing: String(code))
+    return data?.object != nil || data?.array != nil ? String(code) : truth
   }
 }

@@ -280,7 +280,10 @@ extension PanelHandler {
         let stated = try groundTruth(of: request, in: consultation, texts: texts)
         var text = PrivateText(stated.json.compact, salt: keyedHash("truth", id.bytes))
         var truth = stated.resolution(by: agent.agent)
-        if let signed = try signedTruth(of: id) { (truth, text) = signed }
+        if let signed = try signedTruth(of: id) {
+          (truth, text) = signed
+          try checkIsRead(request, signedAs: truth, prompt: texts[0], among: drafts)
+        }
         truth.text = text.reference
         truth.witness = consultation.encoded
         return try call.commit(.resolve(truth), text, in: id) { current throws(APIProblem) in
@@ -308,6 +311,19 @@ extension PanelHandler {
           try deletions.isEmpty ? call.eraseAll(of: resolved) : view(resolved)
         }
     }
+  }
+
+  /// Rejects a truth whose signer has missed the JSON in it, and would grade every member wrong.
+  private func checkIsRead(
+    _ request: TruthRequest, signedAs truth: ConsultationResolution, prompt: PrivateText,
+    among drafts: [Contribution]
+  ) throws(APIProblem) {
+    let hasRightDraft = drafts.contains {
+      $0.value == truth.value || truth.aliases.contains($0.value)
+    }
+    let embedsJSON = request.answers.contains(where: PanelPrompt(json: prompt.json).embedsJSON)
+    guard embedsJSON, !hasRightDraft else { return }
+    throw APIProblem(field: "value", rule: "format", "must be JSON without any text around it")
   }
 
   /// `texts` has the prompt, and then the drafts that are not erased.

@@ -54,11 +54,12 @@ export function truthKeys(truth, prompt, stored) {
   return [...new Set(candidates.filter((draft, index) => right.includes(index) || isStating(draft)).map(keyOf))];
 }
 
-/** A JSON object or list may be in a Markdown code fence.
+/** A JSON object or list may be in a Markdown fence or span.
  * @param {string} truth */
 function parsedTruth(truth) {
-  const code = /^```[^\s{[]*([\s{[].*)```$/s.exec(truth.trim())?.[1];
-  return parsedExactly(code && isData(parsedExactly(code)) ? code : truth);
+  const code = truth.trim().replace(/^(```|~~~)[`~ ]*[^\s{[]*/, "");
+  const data = parsedExactly(code.replace(/^[\s`~]+|[\s`~]+$/g, ""));
+  return isData(data) ? data : parsedExactly(truth);
 }
 
 /** A node gives a short text a value, and an SDK does not.

@@ -2,7 +2,6 @@ internal import JSONSchema
 package import JSONText
 internal import Operations
 internal import PanelCore
-internal import Replies
 
 /// The keys of a ground truth. Members may normalize their answers, so they are those of the drafts
 /// that state it.
@@ -19,14 +18,13 @@ extension VerbatimRules {
   private func rightDrafts(_ truth: String, _ prompt: JSONValue, among drafts: [JSONValue])
     -> [JSONValue]
   {
-    let bare = withoutFence(truth)
-    if RequestKind(ofPrompt: prompt) == .tools, GroundTruth.namesNoCall(bare) {
+    if RequestKind(ofPrompt: prompt) == .tools, GroundTruth.namesNoCall(truth) {
       return drafts.filter { calls(of: $0).isEmpty }
     }
     let texts = drafts.filter { calls(of: $0).isEmpty }
     let stating =
       texts.first { $0["value"]?.string == truth } ?? texts.first { $0["content"]?.string == truth }
-    let data = JSONValue(parsing: bare)
+    let data = JSONValue(parsing: GroundTruth.withoutFence(truth))
     let named = RequestKind(ofPrompt: prompt) == .tools ? data.flatMap(calls(in:)) : nil
     // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
     let candidates = stating != nil && data.map(isData) != true ? texts : drafts
@@ -43,15 +41,6 @@ extension VerbatimRules {
     }
     return candidates.enumerated()
       .filter { matches.contains($0) || (mayBeText && same.contains($1)) }.map(\.element)
-  }
-
-  /// A JSON object or list may be in a Markdown code fence.
-  private func withoutFence(_ truth: String) -> String {
-    guard truth.drop(while: \.isWhitespace).hasPrefix("```") else { return truth }
-    // The name of the language may go on after its letters, as in json5.
-    let rest = ReplyText.withoutFence(truth[...])
-    let code = String(rest.drop { !$0.isWhitespace && !"{[".contains($0) })
-    return JSONValue(parsing: code).map(isData) == true ? code : truth
   }
 
   /// Whether these rules have given a draft its key.

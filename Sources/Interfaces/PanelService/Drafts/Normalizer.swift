@@ -1,5 +1,6 @@
 package import JSONText
 package import Operations
+internal import PanelCore
 package import ServiceKit
 
 /// The node's rules for the texts of consultations, for clients that must apply them before they
@@ -27,7 +28,8 @@ package enum Normalizer {
 
   /// Refuses a ground truth that calls a tool which the prompt does not offer.
   package static func check(truth: String, for prompt: JSONValue) throws(APIProblem) {
-    _ = try PanelPrompt(json: prompt).calls(inTruth: JSONValue(parsing: truth))
+    let data = JSONValue(parsing: GroundTruth.withoutFence(truth))
+    _ = try PanelPrompt(json: prompt).calls(inTruth: data)
   }
 
   /// A node names the rules in the prompts that it builds. Signing askers name none.

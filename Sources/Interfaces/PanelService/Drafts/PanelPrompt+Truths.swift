@@ -15,12 +15,13 @@ extension PanelPrompt {
     let storedKeys = drafts.map(Self.storedKey)
     let replies = drafts.map(calls(inDraft:))
     let textKeys = zip(drafts, replies).map { $1.isEmpty ? key(ofText: $0) : nil }
-    let stated = truths.map { truth -> TruthMatcher.Truth in
+    let bare = comparesDecisions ? truths.map(GroundTruth.withoutFence) : truths
+    let stated = bare.map { truth -> TruthMatcher.Truth in
       // A truth may be the winner's key, as a result shows it.
       (truth, storedKeys.first == truth ? replies[0] : calls(inTruthText: truth))
     }
-    return try zip(stated, matcher.matches(of: stated, among: replies)).map {
-      truth, matches throws(APIProblem) in
+    let matches = matcher.matches(of: stated, among: replies)
+    return try stated.enumerated().map { index, truth throws(APIProblem) in
       if namesNoCall(truth.text) { return keysOfDraftsWithoutCall(drafts) }
       // A member that says "Paris" shows that it is a short answer, and not a search's argument.
       let mayBeShort = !callableTools.isEmpty && truth.calls.isEmpty
@@ -29,8 +30,11 @@ extension PanelPrompt {
       let model = isShort ? [:] : model(for: truth, among: drafts, replies)
       let key = try key(ofTruth: truth.text, beside: model)
       let textKey = storedKeys.firstIndex(of: key).flatMap { textKeys[$0] } ?? key
+      // A reply may have the same fence as the truth, in a form that is not read in a reply.
+      let isFencedData = truth.text != truths[index] && truth.calls.first?["name"] == nil
       let right = drafts.indices.filter {
-        textKeys[$0] == textKey || (!isShort && matches.contains($0))
+        let isIdentical = isFencedData && drafts[$0]["content"]?.string == truths[index]
+        return isIdentical || textKeys[$0] == textKey || (!isShort && matches[index].contains($0))
       }
       // A truth is final, so a typing error must not grade every member wrong.
       if right.isEmpty, !storedKeys.contains(key), isMalformed(truth, among: replies) {
@@ -63,8 +67,12 @@ extension PanelPrompt {
 
   /// Whether a truth accepts every reply that calls no tool.
   func namesNoCall(_ truth: String) -> Bool {
-    comparesDecisions && form == nil && !callableTools.isEmpty
-      && GroundTruth.namesNoCall(Self.withoutFence(truth))
+    comparesDecisions && form == nil && !callableTools.isEmpty && GroundTruth.namesNoCall(truth)
+  }
+
+  /// Whether a truth has JSON that a node finds and a signing SDK does not, such as in a sentence.
+  func embedsJSON(_ truth: String) -> Bool {
+    JSONValue(parsing: GroundTruth.withoutFence(truth)) == nil && data(inText: truth) != nil
   }
 
   private func keysOfDraftsWithoutCall(_ drafts: [JSONValue]) -> [String] {
@@ -81,7 +89,7 @@ extension PanelPrompt {
   }
 
   private func calls(inTruthText truth: String) -> TruthMatcher.Calls {
-    (try? calls(inTruth: JSONValue(parsing: Self.withoutFence(truth))))
+    (try? calls(inTruth: JSONValue(parsing: truth)))
       ?? TruthMatcher.calls(ofOutput: data(inText: truth))
   }
 
@@ -107,7 +115,7 @@ extension PanelPrompt {
       return try read(value: shortAnswer(inProse: truth.trimmed) ?? truth).canonical
     }
     let call = draft["toolCalls"]?.array?.first
-    let parsed = JSONValue(parsing: Self.withoutFence(truth))
+    let parsed = JSONValue(parsing: truth)
     if let calls = try calls(inTruth: parsed) {
       try checkIdentifiers(of: calls, beside: draft["toolCalls"]?.array ?? [])
       return key(ofCalls: calls)
@@ -139,21 +147,24 @@ extension PanelPrompt {
   private func isMalformed(_ truth: TruthMatcher.Truth, among replies: [TruthMatcher.Calls]) -> Bool
   {
     guard comparesDecisions, wantsJSON || !callableTools.isEmpty else { return false }
-    if truth.calls.contains(where: { $0["arguments"]?.string != nil }) { return true }
-    let text = Self.withoutFence(truth.text)
-    guard let data = JSONValue(parsing: text) else {
-      let opensObject = text.first { $0 != "[" && !$0.isWhitespace } == "{" && text.contains(":")
-      let hasUnclosedFence = text.hasPrefix("```")
-      let name = String(text.prefix { $0 != "(" })
-      let namesTool = callableTools.contains { $0["name"]?.string == name }
-      return opensObject || hasUnclosedFence || namesTool
+    if truth.calls.first?["name"] != nil {
+      return truth.calls.contains { $0["arguments"]?.object == nil }
     }
-    // A list of arguments does not say which tools are called.
-    guard let item = data.array?.first, item.object != nil, item["arguments"] == nil else {
-      return false
+    // Where no member has called a tool, every reading of its name gives the same grades.
+    let called = Set(replies.joined().compactMap { $0["name"]?.string })
+    let text = Self.withoutFence(truth.text).filter { !$0.isWhitespace && $0 != "\\" }
+    let hasField = text.contains("\":") && text.contains { "{}".contains($0) }
+    guard let data = JSONValue(parsing: truth.text), data.string == nil else {
+      let opensObject = text.first { $0 != "[" } == "{" && text.contains { ":\"".contains($0) }
+      return hasField || opensObject || called.contains { text == $0 || text.contains($0 + "(") }
     }
     let toolReplies = replies.filter { $0.first?["name"] != nil }
-    return matcher.indexOfReply(taking: item, among: toolReplies) != nil
+    let fitsCall = { matcher.indexOfReply(taking: $0, among: toolReplies) != nil }
+    if called.isEmpty || fitsCall(data) { return false }
+    // A list of arguments does not say which tools are called.
+    if let item = data.array?.first, item.object != nil, fitsCall(item) { return true }
+    return hasField
+      && called.union(["arguments", "toolCalls"]).contains { text.contains("\"\($0)\"") }
   }
 
   /// Returns the decision of a draft with one call or object. A signed one may not list its fields.

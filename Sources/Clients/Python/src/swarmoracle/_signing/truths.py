@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import string
 from typing import Any
 
 from .canonical import parsed
@@ -14,6 +15,7 @@ from .wire import Fields
 ALIASES_MAX = 64
 # The first protocol version in which a truth has aliases.
 ALIASES_VERSION = 9
+_BLANKS = string.whitespace + "\ufeff"
 
 
 def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields], *, has_aliases: bool) -> dict[str, str]:
@@ -50,9 +52,12 @@ def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
 
 
 def _parsed_truth(truth: str) -> Any:
-    """A JSON object or list may be in a Markdown code fence."""
-    fenced = re.fullmatch(r"```[^\s{\[]*([\s{\[].*)```", truth.strip(), re.DOTALL)
-    return parsed(fenced[1] if fenced and is_data(parsed(fenced[1])) else truth)
+    """A JSON object or list may be in a Markdown fence or span."""
+    code = truth.strip(_BLANKS)
+    if code.startswith(("```", "~~~")):
+        code = re.sub(r"^[`~ ]*[^\s{\[]*", "", code)
+    data = parsed(code.strip(_BLANKS + "`~"))
+    return data if is_data(data) else parsed(truth)
 
 
 def _is_text(draft: Fields, truth: str) -> bool:
