@@ -110,6 +110,22 @@ import Testing
     #expect(Set(findings.map(\.table)) == ["outcomes"])
   }
 
+  @Test func `a lost root is detected`() throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    try tamper(directory, "DELETE FROM executed")
+    #expect(try LedgerDatabase.open(directory).reads.lossFindings().map(\.table) == ["executed"])
+  }
+
+  @Test func `the rows of a new chain need no root`() throws {
+    let directory = try TemporaryDirectory()
+    let ledger = try LedgerDatabase.open(directory)
+    var transaction = LedgerTransaction()
+    transaction.rows = [TestTables.tally("height", 0)]
+    try ledger.commit(transaction, durable: true)
+    #expect(try ledger.reads.lossFindings() == [])
+  }
+
   @Test func `a row in the wrong table is detected`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 2)

@@ -137,9 +137,11 @@ extension LedgerReads {
       }
     }
     guard let height = try executedTip()?.height else {
-      let hasRows = try !select("SELECT 1 FROM rows UNION ALL SELECT 1 FROM packs LIMIT 1", [])
-        .isEmpty
-      if hasRows { findings.append(LedgerFinding("executed", "tip", "it is missing")) }
+      // The rows of a new chain are at height 0, and have no root until a block is executed.
+      let hasLaterRows = try !select("SELECT 1 FROM rows WHERE height > 0 LIMIT 1", []).isEmpty
+      if try hasLaterRows || value(LedgerMeta.firstHeight) != nil {
+        findings.append(LedgerFinding("executed", "tip", "it is missing"))
+      }
       return findings
     }
     // An epoch is stored when the block before it is executed.
