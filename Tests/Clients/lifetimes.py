@@ -254,7 +254,7 @@ class Purge(LifetimeCase):
             database.execute(f"DELETE FROM blocks WHERE height > ({first})")
             database.execute("UPDATE blocks SET certificate = NULL, certificate_checksum = NULL")
         report = self.tool(f"ledger verify --dir swarm/node-2 --genesis {tested_swarm.genesis(self.node)}", 1)
-        self.assertIn("retry when the node has caught up", report)
+        self.assertIn("retry if the node is catching up", report)
 
 
 class Soak(LifetimeCase):

@@ -174,7 +174,6 @@ enum LedgerCommands {
     var uncertifiedEpoch: UInt64?
     do {
       if arguments.positional.isEmpty {
-        try LedgerCommands.requireBlockAfterSnapshot(arguments)
         findings += try LedgerCommands.storedFindings(arguments, trust)
         uncertifiedEpoch = try LedgerCommands.audit(
           LedgerArguments.source(arguments), trust, &audit)
@@ -190,7 +189,8 @@ enum LedgerCommands {
     let report = audit.report
     if report.certifiedHeight < report.height {
       let certifiedHeight = max(report.certifiedHeight, report.firstHeight - 1)
-      findings.append("the blocks above \(certifiedHeight) are not certified")
+      let advice = arguments.positional.isEmpty ? "; retry if the node is catching up" : ""
+      findings.append("the blocks above \(certifiedHeight) are not certified\(advice)")
     }
     if report.height == 0 && findings.isEmpty { findings.append("there are no blocks") }
     if let uncertifiedEpoch {
@@ -204,18 +204,6 @@ enum LedgerCommands {
     return findings.isEmpty ? ExitStatus.success : ExitStatus.failure
   }
 
-  /// A snapshot's block has no certificate, so it can only be verified with a later one.
-  private static func requireBlockAfterSnapshot(_ arguments: ArgumentList) throws {
-    // The checks that follow report blocks that cannot be read.
-    let blocks = (try? LedgerArguments.source(arguments).blocks(from: 1, count: 2)) ?? []
-    guard blocks.count == 1, blocks[0].block.header.height > 1, blocks[0].certificate == nil else {
-      return
-    }
-    throw WorkFailure(
-      "the ledger has only the block of its snapshot, which a later block certifies:"
-        + " retry when the node has caught up")
-  }
-
   /// Returns the problems in the records of the database that `--dir` names.
   private static func storedFindings(
     _ arguments: ArgumentList, _ trust: LedgerTrust
@@ -224,7 +212,12 @@ enum LedgerCommands {
     let ledger = try StoredLedger.ledgerDirectory(in: directory, swarm: arguments.swarm)
     let report = try LedgerVerification.run(
       directory: ledger, genesis: trust.validators, chain: trust.chain, tables: Ledger.schemas)
-    guard report.findings.isEmpty else { return report.findings.map { "\($0)" } }
+    // The audit of the blocks reports that too, if their certificate has not arrived by then.
+    let lacksOnlyLastCertificate =
+      report.certifiedHeight < report.height && report.findings.count == 1
+    guard report.findings.isEmpty || lacksOnlyLastCertificate else {
+      return report.findings.map { "\($0)" }
+    }
     return LedgerDatabase.findings(ledger, tables: Ledger.schemas)
   }
 
