@@ -228,11 +228,12 @@ struct PanelComparisonTests {
     #expect(panel.fixture.send(.put, path + "/truth", body.compactText).status == 422)
   }
 
-  @Test func `a short answer that no member gave makes a tool call wrong`() throws {
+  @Test(arguments: ["391", "Half (0.5)", "f (x) is even"])
+  func `a short answer that no member gave makes a tool call wrong`(answer: String) throws {
     let path = try ask(schema: "{}", asTool: true)
     let call = try Self.calls(#"[{"q":"17 * 23","limit":5}]"#)
     panel.replyAll(path, call, call, call)
-    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"391"}"#)
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"\#(answer)"}"#)
     #expect(Self.grades(view) == [false, false, false])
   }
 

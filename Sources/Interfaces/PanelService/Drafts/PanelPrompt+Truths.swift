@@ -156,7 +156,10 @@ extension PanelPrompt {
     let hasField = text.contains("\":") && text.contains { "{}".contains($0) }
     guard let data = JSONValue(parsing: truth.text), data.string == nil else {
       let opensObject = text.first { $0 != "[" } == "{" && text.contains { ":\"".contains($0) }
-      return hasField || opensObject || called.contains { text == $0 || text.contains($0 + "(") }
+      let code =
+        text.hasPrefix("[") && text.hasSuffix("]") ? text.dropFirst().dropLast() : text[...]
+      let name = code.hasSuffix(")") ? code.prefix { $0 != "(" } : code
+      return hasField || opensObject || called.contains(String(name))
     }
     let toolReplies = replies.filter { $0.first?["name"] != nil }
     let fitsCall = { matcher.indexOfReply(taking: $0, among: toolReplies) != nil }
