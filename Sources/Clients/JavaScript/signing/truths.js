@@ -36,7 +36,8 @@ export function acceptedKeys(truths, prompt, drafts, hasAliases) {
  * @param {string} truth @param {Fields} prompt @param {Fields[]} stored @returns {string[]} */
 export function truthKeys(truth, prompt, stored) {
   const drafts = stored.filter((text) => typeof text.content === "string" || callsIn(text.toolCalls));
-  const data = parsedTruth(truth);
+  const bare = withoutFence(truth);
+  const data = parsedExactly(bare);
   const namesNoCall = ["[]", '{"tool_calls":[]}'].includes(sortedJSON(data));
   if (namesNoCall && requestKind(prompt) === requestKinds.tools) {
     return [...new Set(drafts.filter((draft) => !callsIn(draft.toolCalls)).map(keyOf))];
@@ -47,7 +48,7 @@ export function truthKeys(truth, prompt, stored) {
   // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
   const candidates = stating && !isData(data) ? texts : drafts;
   const replies = candidates.map((draft) => callsOrOutput(draft, prompt));
-  const right = matches(truth, named ?? callsOfOutput(data), replies, prompt);
+  const right = matches(bare, named ?? callsOfOutput(data), replies, prompt);
   const mayBeText = !named && right.every((index) => texts.includes(candidates[index]));
   const isStating = (/** @type {Fields} */ draft) =>
     stating && mayBeText && texts.includes(draft) && (keyOf(draft) === keyOf(stating) || isText(draft, truth));
@@ -56,10 +57,10 @@ export function truthKeys(truth, prompt, stored) {
 
 /** A JSON object or list may be in a Markdown fence or span.
  * @param {string} truth */
-function parsedTruth(truth) {
-  const code = truth.trim().replace(/^(```|~~~)[`~ ]*[^\s{[]*/, "");
-  const data = parsedExactly(code.replace(/^[\s`~]+|[\s`~]+$/g, ""));
-  return isData(data) ? data : parsedExactly(truth);
+function withoutFence(truth) {
+  const afterLanguage = truth.trim().replace(/^(```|~~~)[`~ ]*[^\s{[]*/, "");
+  const code = afterLanguage.replace(/^[\s`~]+|[\s`~]+$/g, "");
+  return isData(parsedExactly(code)) ? code : truth;
 }
 
 /** A node gives a short text a value, and an SDK does not.

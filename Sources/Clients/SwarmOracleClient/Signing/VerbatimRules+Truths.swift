@@ -24,7 +24,8 @@ extension VerbatimRules {
     let texts = drafts.filter { calls(of: $0).isEmpty }
     let stating =
       texts.first { $0["value"]?.string == truth } ?? texts.first { $0["content"]?.string == truth }
-    let data = JSONValue(parsing: GroundTruth.withoutFence(truth))
+    let bare = GroundTruth.withoutFence(truth)
+    let data = JSONValue(parsing: bare)
     let named = RequestKind(ofPrompt: prompt) == .tools ? data.flatMap(calls(in:)) : nil
     // A member that says "Paris" shows that it is a short answer, and not the argument of a search.
     let candidates = stating != nil && data.map(isData) != true ? texts : drafts
@@ -32,7 +33,7 @@ extension VerbatimRules {
       call["name"] == nil ? outputSchema(of: prompt) : schema(of: call, in: prompt)
     }
     let matches = matcher.matches(
-      of: [(truth, named ?? TruthMatcher.calls(ofOutput: data))],
+      of: [(bare, named ?? TruthMatcher.calls(ofOutput: data))],
       among: candidates.map { callsOrOutput(of: $0, prompt) })[0]
     let mayBeText = named == nil && matches.allSatisfy { texts.contains(candidates[$0]) }
     // A node gives a short text a value, and an SDK does not.

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import re
 import string
-from typing import Any
 
 from .canonical import parsed
 from .draft_keys import calls_in, is_data
@@ -35,7 +34,8 @@ def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields], *, ha
 def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
     """Returns the distinct keys of the drafts that state a truth, in their order."""
     drafts = [text for text in stored if isinstance(text.get("content"), str) or calls_in(text.get("toolCalls"))]
-    data = _parsed_truth(truth)
+    bare = _without_fence(truth)
+    data = parsed(bare)
     if request_kind(prompt) == TOOLS and data in ([], {"tool_calls": []}):
         return list(dict.fromkeys(_key(draft) for draft in drafts if not calls_in(draft.get("toolCalls"))))
     texts = [draft for draft in drafts if not calls_in(draft.get("toolCalls"))]
@@ -44,20 +44,20 @@ def truth_keys(truth: str, prompt: Fields, stored: list[Fields]) -> list[str]:
     # A member that says "Paris" shows that it is a short answer, and not the argument of a search.
     candidates = texts if stating and not is_data(data) else drafts
     replies = [_calls_or_output(draft, prompt) for draft in candidates]
-    right = matches(truth, named or calls_of_output(data), replies, prompt)
+    right = matches(bare, named or calls_of_output(data), replies, prompt)
     if stating and not named and all(candidates[index] in texts for index in right):
         same = [text for text in texts if _key(text) == _key(stating) or _is_text(text, truth)]
         right += [index for index, draft in enumerate(candidates) if draft in same]
     return list(dict.fromkeys(_key(candidates[index]) for index in sorted(right)))
 
 
-def _parsed_truth(truth: str) -> Any:
+def _without_fence(truth: str) -> str:
     """A JSON object or list may be in a Markdown fence or span."""
     code = truth.strip(_BLANKS)
     if code.startswith(("```", "~~~")):
         code = re.sub(r"^[`~ ]*[^\s{\[]*", "", code)
-    data = parsed(code.strip(_BLANKS + "`~"))
-    return data if is_data(data) else parsed(truth)
+    code = code.strip(_BLANKS + "`~")
+    return code if is_data(parsed(code)) else truth
 
 
 def _is_text(draft: Fields, truth: str) -> bool:
