@@ -203,6 +203,13 @@ struct PanelComparisonTests {
       ])
   }
 
+  @Test func `an object may be the value of the only field`() throws {
+    let path = try ask(schema: #"{"properties":{"p":{"type":"object"}}}"#)
+    panel.replyAll(path, #"{"p":{"x":2}}"#, #"{"p":{"x":2}}"#, #"{"p":{"x":1}}"#)
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"{\"x\":1}"}"#)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
   @Test func `a bare truth is no value of a field that is not compared`() throws {
     let path = try ask(schema: #"{"properties":{"a":{},"b":{}}}"#, compare: ["/a"])
     panel.replyAll(path, #"{"b":"no"}"#, #"{"b":"no"}"#, #"{"a":"no"}"#)

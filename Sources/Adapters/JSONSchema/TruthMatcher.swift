@@ -104,13 +104,14 @@ package struct TruthMatcher {
   private func mayBeArguments(_ data: JSONValue, of call: JSONValue) -> Bool {
     guard let fields = data.object else { return data.array != nil && arguments(call).array != nil }
     let check = schema(call, 1)
-    let isOutput = call["name"] == nil
-    if isOutput, pointers.isEmpty || selection(in: data, check, fillsNulls: false) != nil {
-      return true
-    }
-    return fields.allSatisfy {
-      (arguments(call)[$0.key] ?? check.root["properties"]?[$0.key]) != nil
-    }
+    let declared = check.root["properties"]
+    let knownCount = fields.count { (arguments(call)[$0.key] ?? declared?[$0.key]) != nil }
+    if knownCount == fields.count { return true }
+    guard call["name"] == nil else { return false }
+    guard pointers.isEmpty else { return selection(in: data, check, fillsNulls: false) != nil }
+    // An object with none of the declared fields is rather the value of one.
+    let hasObjectField = declared?.object?.contains { arguments(call)[$0.key]?.object != nil }
+    return knownCount > 0 || hasObjectField != true
   }
 
   /// A call with no field at the pointers has omitted them if the other side has one. If neither

@@ -68,9 +68,15 @@ function mayBeArguments(data, call, prompt) {
   if (!isObject(data)) return Array.isArray(data) && Array.isArray(call.arguments);
   const schema = schemaOf(call.name, prompt);
   const pointers = pointersOf(prompt);
-  if (!call.name && (pointers.length === 0 || selectionOf(data, schema, pointers, false))) return true;
-  const known = [call.arguments, schema?.properties].filter(isObject).flatMap(Object.keys);
-  return Object.keys(data).every((name) => known.includes(name));
+  const declared = isObject(schema?.properties) ? Object.keys(schema.properties) : [];
+  const given = isObject(call.arguments) ? call.arguments : {};
+  const isKnown = (/** @type {string} */ name) => Object.hasOwn(given, name) || declared.includes(name);
+  if (Object.keys(data).every(isKnown)) return true;
+  if (call.name) return false;
+  if (pointers.length > 0) return Boolean(selectionOf(data, schema, pointers, false));
+  // An object with none of the declared fields is rather the value of one.
+  const hasObjectField = declared.some((name) => Object.hasOwn(given, name) && isObject(given[name]));
+  return Object.keys(data).some(isKnown) || !hasObjectField;
 }
 
 /** @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */

@@ -79,11 +79,19 @@ def _may_be_arguments(data: Any, call: Fields, prompt: Fields) -> bool:
         return isinstance(data, list) and isinstance(call["arguments"], list)
     schema = _schema(call, prompt)
     pointers = pointers_of(prompt)
-    if not call["name"] and (not pointers or _selection(data, schema, pointers, fills_nulls=False)):
+    properties = schema.get("properties") if isinstance(schema, dict) else None
+    declared = properties if isinstance(properties, dict) else {}
+    given = call["arguments"] if isinstance(call["arguments"], dict) else {}
+    known = given.keys() | declared.keys()
+    if known.issuperset(data):
         return True
-    declared = schema.get("properties") if isinstance(schema, dict) else None
-    known = {name for names in (call["arguments"], declared) if isinstance(names, dict) for name in names}
-    return known.issuperset(data)
+    if call["name"]:
+        return False
+    if pointers:
+        return bool(_selection(data, schema, pointers, fills_nulls=False))
+    # An object with none of the declared fields is rather the value of one.
+    has_object_field = any(isinstance(given.get(name), dict) for name in declared)
+    return not known.isdisjoint(data) or not has_object_field
 
 
 def _compared(data: Any, schema: Any, pointers: list[str]) -> Any:
