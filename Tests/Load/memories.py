@@ -62,8 +62,8 @@ def register(name):
 
 def cpu():
     """Milliseconds of CPU of all nodes."""
-    tasks = [task for node in nodes for task in pathlib.Path(f"/proc/{node['pid']}/task").iterdir()]
-    return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e6
+    # The ID that clock_getcpuclockid(3) returns on Linux. Unlike /proc, it counts threads that have ended.
+    return sum(time.clock_gettime_ns(~node["pid"] << 3 | 2) for node in nodes) / 1e6
 
 
 def await_idle():

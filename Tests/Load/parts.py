@@ -66,11 +66,8 @@ def send(url, body=None, token=None):
 
 def processor_time(processes):
     """Microseconds that all threads have run."""
-    total = 0
-    for process in processes:
-        for thread in pathlib.Path(f"/proc/{process}/task").iterdir():
-            total += int((thread / "schedstat").read_text().split()[0]) / 1_000
-    return total
+    # The ID that clock_getcpuclockid(3) returns on Linux.
+    return sum(time.clock_gettime_ns(~int(process) << 3 | 2) for process in processes) / 1_000
 
 
 def demangled(names):
