@@ -110,8 +110,10 @@ package struct TruthMatcher {
     guard call["name"] == nil else { return false }
     guard pointers.isEmpty else { return selection(in: data, check, fillsNulls: false) != nil }
     // An object with none of the declared fields is rather the value of one.
-    let hasObjectField = declared?.object?.contains { arguments(call)[$0.key]?.object != nil }
-    return knownCount > 0 || hasObjectField != true
+    let declaredFields = declared?.object ?? []
+    let hasObjectField = declaredFields.contains { arguments(call)[$0.key]?.object != nil }
+    let isValueOfField = knownCount == 0 && hasObjectField
+    return !isValueOfField
   }
 
   /// A call with no field at the pointers has omitted them if the other side has one. If neither
