@@ -590,7 +590,9 @@ let testTargets: [Target] = [
       "Platform", "LaneStorage", "CSQLite", "Database", "StorageTestKit", "ModelDisk",
     ]),
   tests("QUICTransportTests", ["Reactor", "QUICTransport", "Telemetry", "Primitives"]),
-  tests("HTTPServerTests", ["CMicroHTTPD", "Primitives", "JSONText", "HTTPServer", "HTTPClient"]),
+  tests(
+    "HTTPServerTests",
+    ["CMicroHTTPD", "Primitives", "JSONText", "HTTPServer", "HTTPClient", "ServerTestKit"]),
   tests("RetrievalTests", ["Primitives", "Retrieval"]),
   tests("TextSearchTests", ["Primitives", "TextSearch", "CVectors"]),
   tests("WebSocketsTests", ["Reactor", "WebSockets"]),
@@ -672,7 +674,7 @@ let testTargets: [Target] = [
     "ProgramKitTests",
     [
       "ProgramKit", "ProgramTestKit", "Primitives", "Records", "Telemetry",
-      "JSONText", "Configuration", "Platform",
+      "JSONText", "Configuration", "Platform", "Reactor",
     ]),
   tests("LoadKitTests", ["LoadKit", "ServerTestKit"]),
   tests(

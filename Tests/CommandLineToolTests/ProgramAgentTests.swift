@@ -135,7 +135,7 @@ import Testing
     let server = try Self.server()
     defer { server.stop() }
     var settings = Self.settings(server, #"echo '{"value":"x"}'"#)
-    settings.client.endpoints = ["http://127.0.0.1:1", server.url]
+    settings.client.endpoints = [stopped.url, server.url]
     var agent = ProgramAgent(settings) { _ in }
     #expect(try agent.runOnce() == 3)
   }

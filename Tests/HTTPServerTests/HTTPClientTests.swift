@@ -2,6 +2,7 @@ import Primitives
 import Foundation
 import HTTPClient
 import HTTPServer
+import ServerTestKit
 import Testing
 
 /// A joinable thread.
@@ -52,9 +53,8 @@ struct HTTPClientTests {
   }
 
   @Test func `a refused connection names the URL and the reason`() throws {
-    let harness = try ServerHarness()
-    let url = "http://127.0.0.1:\(harness.port)/"
-    harness.stop()
+    let closed = try LoopbackSocket()
+    let url = "http://127.0.0.1:\(closed.port)/"
     do throws(HTTPClientError) {
       _ = try HTTPConnection().send(method: "GET", url: url)
       Issue.record("nobody listens")

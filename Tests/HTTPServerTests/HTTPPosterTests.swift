@@ -2,6 +2,7 @@ import Foundation
 import HTTPClient
 import HTTPServer
 import Primitives
+import ServerTestKit
 import Synchronization
 import Testing
 
@@ -132,9 +133,9 @@ struct HTTPPosterTests {
     defer { poster.stop() }
     poster.post(post(1, to: harness.port))
     #expect(results.next().outcome == .failed(.timedOut))
-    let port = harness.port
     harness.stop()
-    poster.post(post(2, to: port))
+    let closed = try LoopbackSocket()
+    poster.post(post(2, to: closed.port))
     #expect(results.next().outcome == .failed(.cannotConnect))
   }
 

@@ -17,17 +17,15 @@ package final class FakeServer: Sendable {
   /// A function that returns the response to a request.
   package typealias Handler = @Sendable (Request) -> (status: Int, body: String)
 
-  /// The port on the loopback interface.
-  package let port: UInt16
-  private let listener: Int32
+  private let listener: LoopbackSocket
   private let handler: @Sendable (Request) -> [UInt8]
   private let received = Mutex<[Request]>([])
 
   /// The requests received so far.
   package var requests: [Request] { received.withLock { $0 } }
+  /// The port on the loopback interface.
+  package var port: UInt16 { listener.port }
   package var url: String { "http://127.0.0.1:\(port)" }
-
-  private struct Failure: Error { let code: Int32 }
 
   /// Listens on `port`, or on an ephemeral port if it is 0.
   package convenience init(port: UInt16 = 0, _ handler: @escaping Handler) throws {
@@ -51,23 +49,10 @@ package final class FakeServer: Sendable {
   /// Listens and responds with the handler's raw bytes; an empty array just closes the connection.
   package init(port: UInt16 = 0, bytes handler: @escaping @Sendable (Request) -> [UInt8]) throws {
     self.handler = handler
-    listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
-    var reuseAddress: Int32 = 1
-    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &reuseAddress, 4)
-    var address = sockaddr_in()
-    address.sin_family = sa_family_t(AF_INET)
-    address.sin_port = port.bigEndian
-    address.sin_addr.s_addr = UInt32(0x7f00_0001).bigEndian
-    var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-    let descriptor = listener
-    let status = withUnsafeMutablePointer(to: &address) { pointer in
-      pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { general in
-        bind(descriptor, general, length) == 0 && listen(descriptor, 64) == 0
-          ? getsockname(descriptor, general, &length) : -1
-      }
-    }
-    guard status == 0 else { throw Failure(code: errno) }
-    self.port = UInt16(bigEndian: address.sin_port)
+    // A listener that is shut down keeps its port only if it was bound by number.
+    let reservation = try LoopbackSocket(port: port)
+    listener = try withExtendedLifetime(reservation) { try LoopbackSocket(port: reservation.port) }
+    guard listen(listener.descriptor, 64) == 0 else { throw LoopbackSocket.Failure(code: errno) }
     Thread.detachNewThread { [self] in serve() }
   }
 
@@ -82,18 +67,18 @@ package final class FakeServer: Sendable {
     }
   }
 
-  /// Stops the thread and refuses further connections.
-  package func stop() { shutdown(listener, Int32(SHUT_RDWR)) }
+  /// Stops the thread and refuses further connections. The port stays bound until the server is
+  /// released, so that no other test's server responds in its place.
+  package func stop() { shutdown(listener.descriptor, Int32(SHUT_RDWR)) }
 
   private func serve() {
     while true {
-      let connection = accept(listener, nil, nil)
+      let connection = accept(listener.descriptor, nil, nil)
       guard connection >= 0 else { break }
       _ = fcntl(connection, F_SETFD, FD_CLOEXEC)
       respond(connection)
       close(connection)
     }
-    close(listener)
   }
 
   private func respond(_ connection: Int32) {
