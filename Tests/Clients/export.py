@@ -19,7 +19,8 @@ from pathlib import Path
 import httpx2
 import tested_swarm
 from local_cluster import HTTP, PROGRAM
-from sinks import SINK_NAME, ExportCase, JetStream, Postgres, free_port
+from ports import free_port
+from sinks import SINK_NAME, ExportCase, JetStream, Postgres
 from swarmoracle import SwarmOracle
 
 # The number of key columns of each table.

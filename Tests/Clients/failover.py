@@ -24,8 +24,9 @@ from pathlib import Path
 
 import httpx2
 import swarmoracle
-from local_cluster import HTTP, PROGRAM, eventually, free_port
+from local_cluster import HTTP, PROGRAM, eventually
 from mock_models import Models, Panel
+from ports import free_port
 from swarmoracle import NoFinality, NotFound, SwarmOracle, SwarmOracleError
 
 HERE = Path(__file__).resolve().parent

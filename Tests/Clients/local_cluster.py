@@ -13,6 +13,7 @@ from pathlib import Path
 
 import httpx2
 import tested_swarm
+from ports import reserve_base_port
 
 PROGRAM = os.path.realpath(sys.argv.pop(1))
 HTTP = httpx2.Client(timeout=60, trust_env=False)
@@ -31,14 +32,12 @@ def eventually(probe, seconds=90, ignoring=()):
         time.sleep(0.02)
 
 
-def free_port():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return server.getsockname()[1]
-
-
 def run_cluster(directory, *arguments):
     """Runs `swarmoracle cluster`, and returns the cluster's nodes."""
     command = [PROGRAM, "cluster", *arguments, "--dir", directory]
+    is_new = arguments[0] == "up" and not (directory / "cluster.json").exists()
+    if is_new:
+        command += ["--base-port", str(reserve_base_port())]
     done = subprocess.run(command, capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, f"cluster {arguments}: {done.stdout}{done.stderr}"
     return json.loads((directory / "cluster.json").read_text())["nodes"]
@@ -59,7 +58,7 @@ class ClusterCase(unittest.TestCase):
     def up(self, options, **settings):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.addCleanup(self.tool, "cluster down")
-        self.tool(f"cluster up {options} --detach")
+        self.tool(f"cluster up {options} --base-port {reserve_base_port()} --detach")
         self.tool("cluster down")
         for directory in self.home.glob("swarm/node-*/"):
             with node_settings(directory) as stored:

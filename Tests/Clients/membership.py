@@ -9,7 +9,8 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from local_cluster import HTTP, ClusterCase, eventually, free_port
+from local_cluster import HTTP, ClusterCase, eventually
+from ports import free_port
 from swarmoracle import SwarmOracle, Unreachable
 
 

@@ -34,7 +34,7 @@ def run(line):
 def setUpModule():
     unittest.addModuleCleanup(WORK.cleanup)
     unittest.addModuleCleanup(run, "cluster down")
-    run("cluster up 4 --detach")
+    run_cluster(CLUSTER, "up", "4", "--detach")
     run("cluster down")
     with node_settings(CLUSTER / f"node-{READ_ONLY}") as settings:
         settings["readOnly"] = True

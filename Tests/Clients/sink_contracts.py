@@ -6,7 +6,8 @@ import unittest
 
 import nats
 import psycopg
-from local_cluster import eventually, free_port
+from local_cluster import eventually
+from ports import free_port
 from sinks import SINK_NAME, ExportCase, JetStream, Postgres, Process
 
 

@@ -14,7 +14,8 @@ from pathlib import Path
 import nats
 import psycopg
 import tested_swarm
-from local_cluster import PROGRAM, ClusterCase, free_port
+from local_cluster import PROGRAM, ClusterCase
+from ports import free_port
 from psycopg.rows import dict_row
 
 # The exporter's default name for its schema and its stream.

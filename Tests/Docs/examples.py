@@ -9,29 +9,15 @@ run against the tutorial's cluster, so the interpreter needs the SDK.
 
 import os
 import pathlib
-import random
 import re
-import socket
 import subprocess
 import sys
+
+from ports import reserve_base_port
 
 ROOT = pathlib.Path(__file__).parents[2]
 SEPARATOR = "--- end of block ---"
 program, directory = pathlib.Path(sys.argv[1]), sys.argv[2]
-
-
-def free_base():
-    """A port below the ephemeral range whose four successors are free."""
-    while True:
-        base = random.randrange(1_000, 1_900) * 10
-        try:
-            for port in range(base + 1, base + 5):
-                for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
-                    with socket.socket(socket.AF_INET, kind) as probe:
-                        probe.bind(("127.0.0.1", port))
-        except OSError:
-            continue
-        return base
 
 
 def blocks(page):
@@ -90,7 +76,7 @@ def in_order(page, expected):
     assert expected in "".join(run(*runners[language], "-c", body) for language, body in runnable), page
 
 
-BASE = free_base()
+BASE = reserve_base_port()
 try:
     readme()
     tutorial()

@@ -13,7 +13,8 @@ import time
 import unittest
 import urllib.request
 
-from local_cluster import eventually, free_port, node_settings, run_cluster
+from local_cluster import eventually, node_settings, run_cluster
+from ports import free_port
 
 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 

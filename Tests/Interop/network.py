@@ -17,7 +17,8 @@ import threading
 import time
 import unittest
 
-from local_cluster import PROGRAM, eventually, free_port, node_settings, run_cluster
+from local_cluster import PROGRAM, eventually, node_settings, run_cluster
+from ports import free_port
 
 # Released metric names that break the conventions of Prometheus, and stay.
 RELEASED_NAMES = {

@@ -16,8 +16,9 @@ import urllib.request
 from pathlib import Path
 
 import tested_swarm
-from local_cluster import PROGRAM, eventually, free_port
+from local_cluster import PROGRAM, eventually
 from mock_models import Models, Panel, run
+from ports import free_port
 
 QUESTION = "Which is the capital of Australia?"
 

@@ -18,16 +18,12 @@ import time
 import urllib.parse
 import urllib.request
 
+from ports import free_port
+
 part, program, cluster, work = sys.argv[1:]
 nodes = json.load(open(f"{cluster}/cluster.json"))["nodes"]
 apis = [node["api"] for node in nodes]
 QUESTION = "Which word is as rare as xyzzyplugh?"
-
-
-def free_port():
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return listener.getsockname()[1]
 
 
 def run(*arguments, status=0):
