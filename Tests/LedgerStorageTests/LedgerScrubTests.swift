@@ -92,7 +92,7 @@ import Testing
     #expect(findings.contains { $0.table == table }, "\(findings)")
   }
 
-  @Test(arguments: ["blocks", "executed"], [1, 2, 100])
+  @Test(arguments: ["blocks", "executed", "events"], [1, 2, 100])
   func `a missing height is detected`(table: String, limit: Int) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
@@ -110,11 +110,32 @@ import Testing
     #expect(Set(findings.map(\.table)) == ["outcomes"])
   }
 
-  @Test func `a lost root is detected`() throws {
+  @Test func `a missing first block is detected`() throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
-    try tamper(directory, "DELETE FROM executed")
+    try tamper(directory, "DELETE FROM blocks WHERE height = 1")
+    let findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
+    #expect(findings.map(\.description).contains("blocks 1: it is missing"))
+  }
+
+  @Test(arguments: [
+    ["executed"], ["executed WHERE height = 5"], ["executed", "rows", "events"],
+    ["executed", "rows", "outcomes"], ["executed", "events", "outcomes"],
+  ])
+  func `a lost root is detected`(losses: [String]) throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    for loss in losses { try tamper(directory, "DELETE FROM \(loss)") }
     #expect(try LedgerDatabase.open(directory).reads.lossFindings().map(\.table) == ["executed"])
+  }
+
+  @Test func `a lost chain ID hides no other loss`() throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    try tamper(directory, "DELETE FROM meta WHERE name = '.chain'")
+    try tamper(directory, "DELETE FROM executed WHERE height = 3")
+    let findings = LedgerDatabase.findings(directory.ledger, tables: TestTables.all)
+    #expect(findings == ["executed 3: it is missing"])
   }
 
   @Test func `the rows of a new chain need no root`() throws {

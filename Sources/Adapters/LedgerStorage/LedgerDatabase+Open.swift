@@ -96,10 +96,13 @@ extension LedgerDatabase {
     _ connection: SQLiteConnection, _ directory: String, _ tables: [TableSchema]
   ) throws -> [LedgerFinding] {
     let reads = { LedgerReads(connection, directory: directory, chain: $0, tables: tables) }
-    // A node that was killed while it created the file has stored no chain.
-    guard let chain = try reads(ChainID(digest: .zero)).value(LedgerMeta.chain).flatMap(Digest.init)
-    else { return [] }
-    let ledger = reads(ChainID(digest: chain))
+    let unnamed = reads(ChainID(digest: .zero))
+    let storedChain = try unnamed.value(LedgerMeta.chain).flatMap(Digest.init).map {
+      ChainID(digest: $0)
+    }
+    // A node that was killed while it created the file has stored no chain and no block.
+    guard let chain = try storedChain ?? unnamed.tip()?.block.header.chain else { return [] }
+    let ledger = reads(chain)
     var scrub = LedgerScrub()
     var findings: [LedgerFinding] = []
     while scrub.passCount == 0, findings.count < LedgerReport.findingsMax {

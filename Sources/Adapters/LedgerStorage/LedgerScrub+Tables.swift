@@ -10,24 +10,26 @@ extension LedgerScrub {
   ) throws(LedgerError) {
     switch table {
     case .blocks:
+      try checkSuccession(of: values[0].unsigned, in: table, reads, &result)
       let block = result.record(StoredBlock(values).decoded())?.block
       if let block { try check(block, values, reads, &result) }
       lastHash = block?.hash
     case .cut:
       if let finding = try finding(inCut: values, reads) { result.findings.append(finding) }
     case .executed:
-      let expected = if let lastHeight { lastHeight + 1 } else { try reads.firstHeight() }
-      if values[0].unsigned != expected {
-        result.findings.append(LedgerFinding("executed", "\(expected)", "it is missing"))
-      }
-      lastHeight = values[0].unsigned
+      try checkSuccession(of: values[0].unsigned, in: table, reads, &result)
       result.record(StoredRoots.decoded(values))
     case .rows: check(row: values, reads, &result)
     case .packs:
       let rows = result.record(RowPack.decoded(Array(values.dropFirst()))) ?? []
       result.leaves += rows.map(reads.leaf)
     case .outcomes: result.record(StoredOutcome.decoded(values))
-    case .events: result.record(LedgerEvents.decoded(values))
+    case .events:
+      guard let events = result.record(LedgerEvents.decoded(values)) else { return }
+      if try reads.hasGap(before: events, total: values[1].unsigned) {
+        result.findings.append(
+          LedgerFinding("events", "\(events.height)", "events before it are missing"))
+      }
     case .epochs: result.record(StoredEpoch.decoded(values))
     case .meta:
       guard case .text(let name) = values[0] else { return }
@@ -35,6 +37,17 @@ extension LedgerScrub {
         result.findings.append(LedgerFinding("meta", name, "it fails its checksum"))
       }
     }
+  }
+
+  /// Checks that a table has every height from the first stored one on.
+  private mutating func checkSuccession(
+    of height: UInt64, in table: Table, _ reads: LedgerReads, _ result: inout LedgerScrubStep
+  ) throws(LedgerError) {
+    let expected = if let lastHeight { lastHeight + 1 } else { try reads.firstHeight() }
+    if height != expected {
+      result.findings.append(LedgerFinding(table.rawValue, "\(expected)", "it is missing"))
+    }
+    lastHeight = height
   }
 
   private func check(
@@ -136,14 +149,11 @@ extension LedgerReads {
         findings.append(LedgerFinding("cut", lane.name, "it is missing"))
       }
     }
-    guard let height = try executedTip()?.height else {
-      // The rows of a new chain are at height 0, and have no root until a block is executed.
-      let hasLaterRows = try !select("SELECT 1 FROM rows WHERE height > 0 LIMIT 1", []).isEmpty
-      if try hasLaterRows || value(LedgerMeta.firstHeight) != nil {
-        findings.append(LedgerFinding("executed", "tip", "it is missing"))
-      }
-      return findings
+    let executedHeight = try executedTip()?.height
+    if try hasResults(after: executedHeight) {
+      findings.append(LedgerFinding("executed", "tip", "it is missing"))
     }
+    guard let height = executedHeight else { return findings }
     // An epoch is stored when the block before it is executed.
     if let number = try (header(at: height + 1) ?? header(at: height))?.epoch,
       try epoch(number) == nil
@@ -151,6 +161,30 @@ extension LedgerReads {
       findings.append(LedgerFinding("epochs", "\(number)", "it is missing"))
     }
     return findings
+  }
+
+  /// Whether anything is stored that only the execution of a later block can have written.
+  private func hasResults(after executedHeight: UInt64?) throws(LedgerError) -> Bool {
+    func hasRecord(in table: String) throws(LedgerError) -> Bool {
+      let height = ColumnValue.integer(Int64(clamping: executedHeight ?? 0))
+      return try !select("SELECT 1 FROM \(table) WHERE height > ? LIMIT 1", [height]).isEmpty
+    }
+    if try hasRecord(in: "events") { return true }
+    // The other tables are not ordered by height, and a root shows whether its rows are current.
+    guard executedHeight == nil else { return false }
+    if try value(LedgerMeta.firstHeight) != nil { return true }
+    // The rows of a new chain are at height 0, and have no root until a block is executed.
+    if try hasRecord(in: "rows") { return true }
+    return try hasRecord(in: "outcomes")
+  }
+
+  /// Whether events are lost between these and earlier ones. Only the oldest are ever pruned.
+  fileprivate func hasGap(before events: BlockEvents, total: UInt64) throws(LedgerError) -> Bool {
+    let previous = try select(
+      "SELECT total + ? FROM events WHERE height < ? ORDER BY height DESC LIMIT 1",
+      [.integer(Int64(events.bytes.count)), .integer(Int64(clamping: events.height))])
+    guard let expected = previous.first?.first else { return false }
+    return expected.unsigned != total
   }
 
   /// Whether this node has executed a block. The first block of an imported ledger came executed.

@@ -29,7 +29,7 @@ package struct LedgerScrub: Sendable {
   private var scan = Table.blocks.scan
   /// The hash of the last block that was checked, if it was valid.
   var lastHash: Digest?
-  /// The last executed height that was checked.
+  /// The last height of a block or a root that was checked.
   var lastHeight: UInt64?
   /// The number of completed passes.
   package private(set) var passCount: UInt64 = 0

@@ -174,7 +174,7 @@ package struct LedgerVerification {
       for values in rows {
         let stored = StoredBlock(values)
         if stored.height != height + 1 {
-          report.add(LedgerFinding("blocks", "\(height + 1)", "it is missing"))
+          // The scrub has reported the gap.
           lastHeader = nil
           lastHash = .zero
         }
