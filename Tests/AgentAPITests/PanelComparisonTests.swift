@@ -210,6 +210,41 @@ struct PanelComparisonTests {
     #expect(Self.grades(view) == [false, false, true])
   }
 
+  @Test(arguments: [false, true])
+  func `a truth of the wrong type is refused, but a boolean may be 0`(asTool: Bool) throws {
+    let path = try ask(schema: #"{"properties":{"p":{"type":"boolean"}}}"#, asTool: asTool)
+    let replies = try [#"{"p":true}"#, #"{"p":false}"#].map {
+      asTool ? try Self.calls("[\($0)]") : JSONValue.string($0)
+    }
+    panel.replyAll(path, replies[0], replies[0], replies[1])
+    for mistyped in [#"{"p":0}"#, #"{"p":"false"}"#] + (asTool ? [] : ["2", #""false""#]) {
+      let body: JSONValue = ["value": .string(mistyped)]
+      #expect(panel.fixture.send(.put, path + "/truth", body.compactText).status == 422)
+    }
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"0"}"#)
+    #expect(Self.grades(view) == [false, false, true])
+  }
+
+  @Test(arguments: [#"{"a":2,"b":"text"}"#, #"{"a":"two"}"#, #"{"a":null}"#])
+  func `a truth that no member has is accepted if its compared types are`(truth: String) throws {
+    let schema = #"""
+      {"properties":{"a":{"anyOf":[{"type":"integer"},{"type":"string"}]},"b":{"type":"integer"}}}
+      """#
+    let path = try ask(schema: schema, compare: ["/a"])
+    panel.replyAll(path, #"{"a":1}"#, #"{"a":1}"#, #"{"a":1}"#)
+    let body: JSONValue = ["value": .string(truth)]
+    let view = panel.fixture.must(.put, path + "/truth", body.compactText)
+    #expect(Self.grades(view) == [false, false, false])
+  }
+
+  @Test(arguments: [("string", "150"), ("boolean", "False"), ("boolean", "0")])
+  func `a bare truth is accepted if every draft has null`(type: String, truth: String) throws {
+    let path = try ask(schema: #"{"properties":{"p":{"type":["\#(type)","null"]}}}"#)
+    panel.replyAll(path, #"{"p":null}"#, #"{"p":null}"#, #"{"p":null}"#)
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"\#(truth)"}"#)
+    #expect(Self.grades(view) == [false, false, false])
+  }
+
   @Test func `a bare truth is no value of a field that is not compared`() throws {
     let path = try ask(schema: #"{"properties":{"a":{},"b":{}}}"#, compare: ["/a"])
     panel.replyAll(path, #"{"b":"no"}"#, #"{"b":"no"}"#, #"{"a":"no"}"#)
@@ -258,7 +293,8 @@ struct PanelComparisonTests {
       "f", "f(limit=5)", "[f (limit=5)]", #"{"name":"f","arguments":"{\"q\":"}"#,
       #"{"name":"f","arguments":["17 * 23",5]}"#, #"{"toolCalls":[]}"#, #"{"f":{"limit":5}}"#,
       #"{"function_call":{"name":"f","arguments":{}}}"#, #""{\"limit\":5}""#, #""limit":5}"#,
-      #"<tool_call>{"name":"f","arguments":{}}</tool_call>"#,
+      #"<tool_call>{"name":"f","arguments":{}}</tool_call>"#, "f(limit=5);", "functions.f(limit=5)",
+      "['17 * 23', 5]",
     ], [nil, ["/q"]] as [JSONValue?])
   func `a malformed call is refused as a truth, and can be corrected`(
     malformed: String, compare: JSONValue?

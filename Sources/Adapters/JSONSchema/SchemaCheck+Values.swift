@@ -153,6 +153,26 @@ extension SchemaCheck {
     }
   }
 
+  /// Returns the names of the fields that the schema declares for an object.
+  func declaredNames(for object: JSONValue) -> Set<String> {
+    var check = self
+    let schemas = check.applicable(root, to: object, depth: 0)
+    return Set(schemas.flatMap { $0["properties"]?.object ?? [] }.map(\.key))
+  }
+
+  /// Whether one of the fields has a type that the schema of a model object does not allow.
+  func rejectsType(of fields: [JSONMember], beside model: JSONValue) -> Bool {
+    var check = self
+    let schemas = check.applicable(root, to: model, depth: 0)
+    // The cases of a union may give a field different types.
+    guard schemas.allSatisfy({ $0["anyOf"] == nil && $0["oneOf"] == nil }) else { return false }
+    let properties = JSONValue.object(schemas.flatMap { $0["properties"]?.object ?? [] })
+    return fields.contains { member in
+      guard !member.value.isEmptyField else { return false }
+      return !check.allowsType(of: member.value, check.field(member.key, of: properties))
+    }
+  }
+
   /// Whether a field is named like one that explains a decision.
   static func isExplanatory(_ name: String) -> Bool {
     let words = words(of: name)
@@ -187,6 +207,16 @@ extension SchemaCheck {
       return false
     }
     return !isEnumerated(rule, depth: 0)
+  }
+
+  /// Checks only the keyword `type`. What cannot be checked is allowed.
+  private mutating func allowsType(of value: JSONValue, _ schema: JSONValue?, depth: Int = 0)
+    -> Bool
+  {
+    guard let schema, depth < 8 else { return true }
+    if let type = schema["type"] { return accepts(value, ["type": type], depth: 0) }
+    let branches = branches(of: schema)
+    return branches.isEmpty || branches.contains { allowsType(of: value, $0, depth: depth + 1) }
   }
 
   /// Whether a schema allows an enum or a boolean anywhere.

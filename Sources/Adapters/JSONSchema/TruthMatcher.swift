@@ -48,9 +48,7 @@ package struct TruthMatcher {
 
   /// Returns the indices of the right drafts for each truth. The winner is the first draft.
   package func matches(of truths: [Truth], among replies: [Calls]) -> [[Int]] {
-    let drafts = replies.map {
-      Draft(calls: $0, parts: parts(of: $0), onlyField: onlyField(of: $0))
-    }
+    let drafts = replies.map(draft(of:))
     return truths.map { matches(of: $0, among: drafts) }
   }
 
@@ -59,10 +57,33 @@ package struct TruthMatcher {
     replies.firstIndex { calls in calls.first.map { mayBeArguments(data, of: $0) } ?? false }
   }
 
+  /// Whether every reading of a truth gives a compared field a type that its schema forbids.
+  package func isMistyped(_ truth: Truth, among replies: [Calls]) -> Bool {
+    let drafted = replies.joined()
+    let drafts = replies.map(draft(of:))
+    let isMistypedCall = { (call: JSONValue) in
+      guard let model = drafted.first(where: { $0["name"] == call["name"] }) else { return false }
+      let check = schema(model, 1)
+      let compared = check.decision(in: arguments(call), at: pointers)
+      let stated = (arguments(call).object ?? []).filter { compared[$0.key] != nil }
+      return check.rejectsType(of: stated, beside: arguments(model))
+    }
+    // A bare value is read with the type of a draft's value, so one of those must be valid.
+    let showsType = drafts.contains { draft in
+      guard let field = draft.onlyField, !field.value.isEmptyField else { return false }
+      return !isMistypedCall(draft.calls[0])
+    }
+    guard showsType || !truth.calls.isEmpty else { return false }
+    let readings = readings(of: truth, among: drafts)
+    return !readings.isEmpty && readings.allSatisfy { $0.contains(where: isMistypedCall) }
+  }
+
+  private func draft(of calls: Calls) -> Draft {
+    Draft(calls: calls, parts: parts(of: calls), onlyField: onlyField(of: calls))
+  }
+
   private func matches(of truth: Truth, among drafts: [Draft]) -> [Int] {
-    let isNamed = truth.calls.first?["name"] != nil
-    let readings = isNamed ? [truth.calls] : readings(of: truth, among: drafts)
-    let found = readings.flatMap { reading in
+    let found = readings(of: truth, among: drafts).flatMap { reading in
       let expected = parts(of: reading)
       let right = drafts.indices.filter { Self.agree(expected, drafts[$0].parts) }
       return right.map { (tool: reading[0]["name"], index: $0) }
@@ -71,23 +92,22 @@ package struct TruthMatcher {
     return Set(found.filter { $0.tool == found[0].tool }.map(\.index)).sorted()
   }
 
-  /// Returns the calls for which a truth without a tool's name may stand, in the drafts' order.
+  /// Returns the calls for which a truth may stand, in the drafts' order.
   private func readings(of truth: Truth, among drafts: [Draft]) -> [Calls] {
+    guard truth.calls.first?["name"] == nil else { return [truth.calls] }
     let data = truth.calls.first?["arguments"] ?? JSONValue(parsing: truth.text)
     // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
     let winnerCallsTool = drafts.first?.calls.first?["name"] != nil
     let selecting = Self.toolsWithSelection(in: drafts.flatMap(\.parts))
-    var readings = drafts.compactMap { draft -> JSONValue? in
-      guard let call = draft.calls.first else { return nil }
+    var readings = drafts.flatMap { draft -> [JSONValue] in
+      guard let call = draft.calls.first else { return [] }
       let tool = call["name"]?.string
-      if let data, mayBeArguments(data, of: call) {
-        return .present(["name": call["name"], "arguments": data])
-      }
       let omitsCompared = selecting.contains(tool) && draft.parts[0].selection == nil
-      guard let field = draft.onlyField, !omitsCompared, winnerCallsTool || tool == nil,
-        let stated = SchemaCheck.decision(stating: truth.text, for: field)
-      else { return nil }
-      return .present(["name": call["name"], "arguments": stated])
+      let takesValue = !omitsCompared && (winnerCallsTool || tool == nil)
+      let field = takesValue ? draft.onlyField : nil
+      return statedArguments(truth.text, data, of: call, onlyField: field).map {
+        .present(["name": call["name"], "arguments": $0])
+      }
     }
     // A data set may have further fields, which do not matter if others are compared.
     if let data, indexOfReply(taking: data, among: drafts.map(\.calls)) == nil,
@@ -100,20 +120,38 @@ package struct TruthMatcher {
     return readings.filter { seen.insert($0.compactText).inserted }.map { [$0] }
   }
 
-  /// Whether data can be all the arguments of a call like this one, and not just one field's value.
+  /// Returns the arguments of a call like this one that a truth may state: as all of them, or as
+  /// the value of the only compared field.
+  private func statedArguments(
+    _ text: String, _ data: JSONValue?, of call: JSONValue, onlyField: JSONMember?
+  ) -> [JSONValue] {
+    let whole = data.flatMap { mayBeArguments($0, of: call) ? $0 : nil }
+    guard let onlyField else { return [whole].compactMap(\.self) }
+    if let whole, !mayAlsoBeValue(whole, of: onlyField.key, in: call) { return [whole] }
+    // Beside a string, `null` would only be read as that word.
+    let empty =
+      data == .null ? JSONValue.object([JSONMember(key: onlyField.key, value: .null)]) : nil
+    return [whole, SchemaCheck.decision(stating: text, for: onlyField), empty].compactMap(\.self)
+  }
+
+  /// Whether data can be all the arguments of a call like this one.
   private func mayBeArguments(_ data: JSONValue, of call: JSONValue) -> Bool {
-    guard let fields = data.object else { return data.array != nil && arguments(call).array != nil }
-    let check = schema(call, 1)
-    let declared = check.root["properties"]
-    let knownCount = fields.count { (arguments(call)[$0.key] ?? declared?[$0.key]) != nil }
-    if knownCount == fields.count { return true }
+    guard data.object != nil else { return data.array != nil && arguments(call).array != nil }
+    guard hasUnknownField(data, beside: call) else { return true }
     guard call["name"] == nil else { return false }
-    guard pointers.isEmpty else { return selection(in: data, check, fillsNulls: false) != nil }
-    // An object with none of the declared fields is rather the value of one.
-    let declaredFields = declared?.object ?? []
-    let hasObjectField = declaredFields.contains { arguments(call)[$0.key]?.object != nil }
-    let isValueOfField = knownCount == 0 && hasObjectField
-    return !isValueOfField
+    return pointers.isEmpty || selection(in: data, schema(call, 1), fillsNulls: false) != nil
+  }
+
+  /// A field that the schema does not declare may be a wrapper that the model has made up.
+  private func mayAlsoBeValue(_ data: JSONValue, of name: String, in call: JSONValue) -> Bool {
+    let isDeclared = schema(call, 1).declaredNames(for: arguments(call)).contains(name)
+    return isDeclared && (data == [:] || hasUnknownField(data, beside: call))
+  }
+
+  private func hasUnknownField(_ data: JSONValue, beside call: JSONValue) -> Bool {
+    let given = arguments(call)
+    let known = schema(call, 1).declaredNames(for: given).union((given.object ?? []).map(\.key))
+    return (data.object ?? []).contains { !known.contains($0.key) }
   }
 
   /// A call with no field at the pointers has omitted them if the other side has one. If neither

@@ -125,6 +125,13 @@ export function selectedFields(data, schema, pointers, fillsNulls = false) {
   return Object.fromEntries(selected(decided(data, root, { root, fillsNulls, omission: "never" }), pointers));
 }
 
+/** Returns the names of the fields that the schema declares for an object.
+ * @param {any} data @param {any} schema @returns {string[]} */
+export function namesDeclaredFor(data, schema) {
+  const root = isObject(schema) ? schema : {};
+  return declaredNames(applicable([root], data, root));
+}
+
 /** Returns a label for the arguments of each call, if the pointers select different verdicts but no identifier.
  * @param {any[]} calls @param {any} schema @param {string[]} pointers @returns {string[] | undefined} */
 export function omittedLabels(calls, schema, pointers) {

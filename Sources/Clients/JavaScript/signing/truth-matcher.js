@@ -5,7 +5,7 @@
 // null and an empty list, because a strict schema makes a model write out the fields that a data set omits.
 
 import { parsedExactly, sortedJSON } from "./canonical.js";
-import { decision, isEmpty, isObject, omittedLabels, selectedFields } from "./closed-fields.js";
+import { decision, isEmpty, isObject, namesDeclaredFor, omittedLabels, selectedFields } from "./closed-fields.js";
 import { isData, outputSchema, parametersOf, pointersOf } from "./draft-keys.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
@@ -47,13 +47,18 @@ function readingsOf(truth, data, replies, drafts, prompt) {
   const selecting = toolsWithSelection(drafts.flat());
   const readings = replies.flatMap(([call, ...others], index) => {
     if (!call) return [];
-    if (mayBeArguments(data, call, prompt)) return [[{ ...call, arguments: data }]];
+    const isWhole = mayBeArguments(data, call, prompt);
+    const stated = isWhole ? [data] : [];
     const decided = compared(call.arguments, schemaOf(call.name, prompt), pointersOf(prompt));
     const fields = others.length === 0 && isObject(decided) ? Object.entries(decided) : [];
     const omitsCompared = selecting.includes(call.name) && !drafts[index][0].selection;
-    if (fields.length !== 1 || omitsCompared || (call.name && !winnerCallsTool)) return [];
-    const [[name, value]] = fields;
-    return [[{ ...call, arguments: { [name]: valueLike(value, truth) } }]];
+    if (fields.length === 1 && !omitsCompared && (winnerCallsTool || !call.name)) {
+      const [[name, value]] = fields;
+      if (!isWhole || mayAlsoBeValue(data, name, call, prompt)) stated.push({ [name]: valueLike(value, truth) });
+      // Beside a string, null would only be read as that word.
+      if (data === null) stated.push({ [name]: null });
+    }
+    return stated.map((given) => [{ ...call, arguments: given }]);
   });
   // A data set may have further fields, which do not matter if others are compared.
   if (replies.some(([call]) => call && mayBeArguments(data, call, prompt))) return readings;
@@ -62,21 +67,28 @@ function readingsOf(truth, data, replies, drafts, prompt) {
   return hasCompared ? [...readings, [{ ...winning, arguments: data }]] : readings;
 }
 
-/** Returns whether data can be all the arguments of a call like this one, and not just one field's value.
+/** Returns whether data can be all the arguments of a call like this one.
  * @param {any} data @param {Fields} call @param {Fields} prompt */
 function mayBeArguments(data, call, prompt) {
   if (!isObject(data)) return Array.isArray(data) && Array.isArray(call.arguments);
-  const schema = schemaOf(call.name, prompt);
-  const pointers = pointersOf(prompt);
-  const declared = isObject(schema?.properties) ? Object.keys(schema.properties) : [];
-  const given = isObject(call.arguments) ? call.arguments : {};
-  const isKnown = (/** @type {string} */ name) => Object.hasOwn(given, name) || declared.includes(name);
-  if (Object.keys(data).every(isKnown)) return true;
+  if (!hasUnknownField(data, call, prompt)) return true;
   if (call.name) return false;
-  if (pointers.length > 0) return Boolean(selectionOf(data, schema, pointers, false));
-  // An object with none of the declared fields is rather the value of one.
-  const hasObjectField = declared.some((name) => Object.hasOwn(given, name) && isObject(given[name]));
-  return Object.keys(data).some(isKnown) || !hasObjectField;
+  const pointers = pointersOf(prompt);
+  return pointers.length === 0 || Boolean(selectionOf(data, schemaOf(call.name, prompt), pointers, false));
+}
+
+/** A field that the schema does not declare may be a wrapper that the model has made up.
+ * @param {any} data @param {string} name @param {Fields} call @param {Fields} prompt */
+function mayAlsoBeValue(data, name, call, prompt) {
+  const isDeclared = namesDeclaredFor(call.arguments, schemaOf(call.name, prompt)).includes(name);
+  return isDeclared && isObject(data) && (Object.keys(data).length === 0 || hasUnknownField(data, call, prompt));
+}
+
+/** @param {Fields} data @param {Fields} call @param {Fields} prompt */
+function hasUnknownField(data, call, prompt) {
+  const given = isObject(call.arguments) ? Object.keys(call.arguments) : [];
+  const known = new Set([...given, ...namesDeclaredFor(call.arguments, schemaOf(call.name, prompt))]);
+  return Object.keys(data).some((name) => !known.has(name));
 }
 
 /** @param {any} data @param {any} schema @param {string[]} pointers @returns {any} */
@@ -106,7 +118,8 @@ function toolsWithSelection(parts) {
 /** @param {Fields[]} calls @param {Fields} prompt @returns {Part[]} */
 function partsOf(calls, prompt) {
   const pointers = pointersOf(prompt);
-  const textOf = (/** @type {any} */ data) => sortedJSON(withoutEmptyFields(data));
+  // A node compares strings by Unicode canonical equivalence.
+  const textOf = (/** @type {any} */ data) => sortedJSON(withoutEmptyFields(data)).normalize();
   return [...new Set(calls.map(({ name }) => name))].flatMap((tool) => {
     const schema = schemaOf(tool, prompt);
     const group = calls.filter(({ name }) => name === tool).map((call) => call.arguments);
@@ -114,7 +127,7 @@ function partsOf(calls, prompt) {
     return group.map((data, index) => {
       const fields = selectionOf(data, schema, pointers, true);
       const whole = Object.fromEntries(omissions.map((rule) => [rule, textOf(decision(data, schema, [], rule))]));
-      const hasEmptyField = !fields && whole.always !== sortedJSON(decision(data, schema, [], "always"));
+      const hasEmptyField = !fields && whole.always !== sortedJSON(decision(data, schema, [], "always")).normalize();
       return { tool, label: labels?.[index] ?? "", selection: fields && textOf(fields), whole, hasEmptyField };
     });
   });
@@ -139,7 +152,12 @@ function schemaOf(tool, prompt) {
 /** Reads a text as a value of the same JSON type as another.
  * @param {any} other @param {string} text */
 function valueLike(other, text) {
-  const value = parsedExactly(typeof other === "boolean" ? text.toLowerCase() : text);
+  if (typeof other === "boolean") {
+    // Data sets also write booleans in capitals, or as 0 and 1.
+    const value = parsedExactly(text.toLowerCase());
+    return value === 0 || value === 1 ? Boolean(value) : value;
+  }
+  const value = parsedExactly(text);
   return typeof other === "string" && typeof value !== "string" ? text : value;
 }
 

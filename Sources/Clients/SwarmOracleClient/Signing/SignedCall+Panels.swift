@@ -176,8 +176,8 @@ extension SignedCall {
       accepted.append((value, keys.first(where: isWinner) ?? keys.first ?? value))
       spellings += keys.map { (value, $0) }
     }
-    let acceptedKeys = Set(accepted.map(\.key))
-    let aliases = spellings.filter { !acceptedKeys.contains($0.key) }
+    let acceptedValues = Set(accepted.map { prompt.value(of: $0.key) })
+    let aliases = spellings.filter { !acceptedValues.contains(prompt.value(of: $0.key)) }
     if !aliases.isEmpty {
       // A retry must sign the same statement, also after an upgrade.
       let isAccepted = JSONValue.bool(try acceptsAliases(in: record.request.panel))

@@ -10,9 +10,10 @@ extension VerbatimRules {
     -> [String]
   {
     let drafts = drafts.filter { $0["content"]?.string != nil || !calls(of: $0).isEmpty }
-    var seen: Set<String> = []
+    // Strings that differ only in their Unicode composition are equal, but are different keys.
+    var seen: Set<[UInt8]> = []
     return rightDrafts(truth, prompt, among: drafts).map(key(of:))
-      .filter { seen.insert($0).inserted }
+      .filter { seen.insert(Array($0.utf8)).inserted }
   }
 
   private func rightDrafts(_ truth: String, _ prompt: JSONValue, among drafts: [JSONValue])

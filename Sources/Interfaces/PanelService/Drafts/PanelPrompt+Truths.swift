@@ -37,11 +37,25 @@ extension PanelPrompt {
         return isIdentical || textKeys[$0] == textKey || (!isShort && matches[index].contains($0))
       }
       // A truth is final, so a typing error must not grade every member wrong.
-      if right.isEmpty, !storedKeys.contains(key), isMalformed(truth, among: replies) {
-        throw APIProblem(
-          field: "value", rule: "format", "looks like JSON or a tool call, but is not valid")
-      }
+      if right.isEmpty, !storedKeys.contains(key) { try checkIsValid(truth, among: replies) }
       return [key] + right.compactMap { storedKeys[$0] }
+    }
+  }
+
+  /// Rejects a truth that no valid reply could state.
+  private func checkIsValid(_ truth: TruthMatcher.Truth, among replies: [TruthMatcher.Calls])
+    throws(APIProblem)
+  {
+    guard comparesDecisions, wantsJSON || !callableTools.isEmpty else { return }
+    if isMalformed(truth, among: replies) {
+      throw APIProblem(
+        field: "value", rule: "format", "looks like JSON or a tool call, but is not valid")
+    }
+    // If no tool must be called, anything but an object or a call may be a short answer.
+    let mayAvoidTools = !callableTools.isEmpty && !requiresTool
+    let isData = truth.calls.first?["arguments"]?.object != nil
+    if isData || !mayAvoidTools, matcher.isMistyped(truth, among: replies) {
+      throw APIProblem(field: "value", rule: "type", "has a type that the schema does not allow")
     }
   }
 
@@ -146,7 +160,6 @@ extension PanelPrompt {
   /// Whether a truth was probably meant as a call or an object, but is none.
   private func isMalformed(_ truth: TruthMatcher.Truth, among replies: [TruthMatcher.Calls]) -> Bool
   {
-    guard comparesDecisions, wantsJSON || !callableTools.isEmpty else { return false }
     if truth.calls.first?["name"] != nil {
       return truth.calls.contains { $0["arguments"]?.object == nil }
     }
@@ -156,10 +169,8 @@ extension PanelPrompt {
     let hasField = text.contains("\":") && text.contains { "{}".contains($0) }
     guard let data = JSONValue(parsing: truth.text), data.string == nil else {
       let opensObject = text.first { $0 != "[" } == "{" && text.contains { ":\"".contains($0) }
-      let code =
-        text.hasPrefix("[") && text.hasSuffix("]") ? text.dropFirst().dropLast() : text[...]
-      let name = code.hasSuffix(")") ? code.prefix { $0 != "(" } : code
-      return hasField || opensObject || called.contains(String(name))
+      let isPythonList = !called.isEmpty && text.hasPrefix("['")
+      return hasField || opensObject || isPythonList || called.contains(Self.toolName(inCode: text))
     }
     let toolReplies = replies.filter { $0.first?["name"] != nil }
     let fitsCall = { matcher.indexOfReply(taking: $0, among: toolReplies) != nil }
@@ -168,6 +179,14 @@ extension PanelPrompt {
     if let item = data.array?.first, item.object != nil, fitsCall(item) { return true }
     return hasField
       && called.union(["arguments", "toolCalls"]).contains { text.contains("\"\($0)\"") }
+  }
+
+  /// Returns the name in a call like `functions.weather(city="Oslo");`, and other text as it is.
+  private static func toolName(inCode text: String) -> String {
+    var code = text.hasPrefix("[") && text.hasSuffix("]") ? text.dropFirst().dropLast() : text[...]
+    if code.hasSuffix(");") { code.removeLast() }
+    guard code.hasSuffix(")") else { return String(code) }
+    return String(code.prefix { $0 != "(" }.trimmingPrefix("functions."))
   }
 
   /// Returns the decision of a draft with one call or object. A signed one may not list its fields.

@@ -76,6 +76,12 @@ def selected_fields(data: Any, schema: Any, pointers: list[str], *, fills_nulls:
     return _selected(_Decision(root, Omission.NEVER, fills_nulls).of(data, root), pointers)
 
 
+def declared_names(data: Any, schema: Any) -> set[str]:
+    """Returns the names of the fields that the schema declares for an object."""
+    root = schema if isinstance(schema, dict) else {}
+    return {name for branch in _applicable([root], data, root) for name in _properties(branch)}
+
+
 def omitted_labels(calls: list[Any], schema: Any, pointers: list[str]) -> list[str]:
     """Returns a label for the arguments of each call, if the pointers select different verdicts but no identifier."""
     parts = [_part(arguments, schema, pointers) for arguments in calls]

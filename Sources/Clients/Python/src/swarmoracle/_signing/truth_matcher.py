@@ -6,10 +6,11 @@ null and an empty list, because a strict schema makes a model write out the fiel
 
 from __future__ import annotations
 
+import unicodedata
 from typing import Any, NamedTuple
 
 from .canonical import parsed, sorted_json
-from .closed_fields import Omission, decision, is_empty, omitted_labels, selected_fields
+from .closed_fields import Omission, decision, declared_names, is_empty, omitted_labels, selected_fields
 from .draft_keys import is_data, output_schema, parameters_of, pointers_of
 from .wire import Fields
 
@@ -56,15 +57,19 @@ def _readings(
     selecting = _tools_with_selection([part for parts in drafts for part in parts])
     readings = []
     for (call, *others), parts in zip(filter(None, replies), filter(None, drafts), strict=True):
-        if _may_be_arguments(data, call, prompt):
-            readings.append([call | {"arguments": data}])
-            continue
+        is_whole = _may_be_arguments(data, call, prompt)
+        stated = [data] if is_whole else []
         decided = _compared(call["arguments"], _schema(call, prompt), pointers_of(prompt))
         has_one_field = not others and isinstance(decided, dict) and len(decided) == 1
         omits_compared = call["name"] in selecting and not parts[0].selection
         if has_one_field and not omits_compared and (winner_calls_tool or not call["name"]):
-            stated = {name: _value_like(value, truth) for name, value in decided.items()}
-            readings.append([call | {"arguments": stated}])
+            [(name, value)] = decided.items()
+            if not is_whole or _may_also_be_value(data, name, call, prompt):
+                stated.append({name: _value_like(value, truth)})
+            # Beside a string, null would only be read as that word.
+            if data is None:
+                stated.append({name: None})
+        readings += [[call | {"arguments": arguments}] for arguments in stated]
     # A data set may have further fields, which do not matter if others are compared.
     fits_a_call = any(_may_be_arguments(data, calls[0], prompt) for calls in replies if calls)
     for call in replies[0][:1] if replies and not fits_a_call else []:
@@ -74,24 +79,27 @@ def _readings(
 
 
 def _may_be_arguments(data: Any, call: Fields, prompt: Fields) -> bool:
-    """Returns whether data can be all the arguments of a call like this one, and not just one field's value."""
+    """Returns whether data can be all the arguments of a call like this one."""
     if not isinstance(data, dict):
         return isinstance(data, list) and isinstance(call["arguments"], list)
-    schema = _schema(call, prompt)
-    pointers = pointers_of(prompt)
-    properties = schema.get("properties") if isinstance(schema, dict) else None
-    declared = properties if isinstance(properties, dict) else {}
-    given = call["arguments"] if isinstance(call["arguments"], dict) else {}
-    known = given.keys() | declared.keys()
-    if known.issuperset(data):
+    if not _has_unknown_field(data, call, prompt):
         return True
     if call["name"]:
         return False
-    if pointers:
-        return bool(_selection(data, schema, pointers, fills_nulls=False))
-    # An object with none of the declared fields is rather the value of one.
-    has_object_field = any(isinstance(given.get(name), dict) for name in declared)
-    return not known.isdisjoint(data) or not has_object_field
+    pointers = pointers_of(prompt)
+    return not pointers or bool(_selection(data, _schema(call, prompt), pointers, fills_nulls=False))
+
+
+def _may_also_be_value(data: Any, name: str, call: Fields, prompt: Fields) -> bool:
+    """A field that the schema does not declare may be a wrapper that the model has made up."""
+    is_declared = name in declared_names(call["arguments"], _schema(call, prompt))
+    return is_declared and isinstance(data, dict) and (not data or _has_unknown_field(data, call, prompt))
+
+
+def _has_unknown_field(data: Fields, call: Fields, prompt: Fields) -> bool:
+    given = call["arguments"] if isinstance(call["arguments"], dict) else {}
+    known = declared_names(call["arguments"], _schema(call, prompt)).union(given)
+    return not known.issuperset(data)
 
 
 def _compared(data: Any, schema: Any, pointers: list[str]) -> Any:
@@ -131,7 +139,7 @@ def _parts(calls: list[Fields], prompt: Fields) -> list[_Part]:
             fields = _selection(data, schema, pointers)
             decisions = {omission: decision(data, schema, [], omission) for omission in OMISSIONS}
             whole = {omission: _text(decided) for omission, decided in decisions.items()}
-            has_empty_field = not fields and whole[Omission.ALWAYS] != sorted_json(decisions[Omission.ALWAYS])
+            has_empty_field = not fields and _has_empty_field(decisions[Omission.ALWAYS])
             parts.append(_Part(tool, label, _text(fields) if fields else None, whole, has_empty_field))
     return parts
 
@@ -150,13 +158,22 @@ def _schema(call: Fields, prompt: Fields) -> Any:
 
 
 def _text(data: Any) -> str:
-    return sorted_json(_without_empty_fields(data))
+    """A node compares strings by Unicode canonical equivalence."""
+    return unicodedata.normalize("NFC", sorted_json(_without_empty_fields(data)))
 
 
 def _value_like(other: Any, text: str) -> Any:
     """Reads a text as a value of the same JSON type as another."""
-    value = parsed(text.lower() if isinstance(other, bool) else text)
+    if isinstance(other, bool):
+        # Data sets also write booleans in capitals, or as 0 and 1.
+        value = parsed(text.lower())
+        return bool(value) if value in (0, 1) else value
+    value = parsed(text)
     return text if type(other) is str and type(value) is not str else value
+
+
+def _has_empty_field(data: Any) -> bool:
+    return sorted_json(_without_empty_fields(data)) != sorted_json(data)
 
 
 def _without_empty_fields(data: Any) -> Any:
