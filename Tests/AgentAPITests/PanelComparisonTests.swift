@@ -4,12 +4,11 @@ import Primitives
 import Testing
 
 struct PanelComparisonTests {
-  private let panel: PanelFixture
+  let panel: PanelFixture
 
   init() throws { panel = try PanelFixture() }
 
-  private func ask(schema: String, compare: JSONValue? = nil, asTool: Bool = false) throws -> String
-  {
+  func ask(schema: String, compare: JSONValue? = nil, asTool: Bool = false) throws -> String {
     let definition: JSONValue = [
       "name": "f", "strict": .bool(true),
       asTool ? "parameters" : "schema": try #require(JSONValue(parsing: schema)),
@@ -74,7 +73,7 @@ struct PanelComparisonTests {
 
   private static let order = #"{"properties":{"id":{},"ok":{},"risk":{"enum":["low","high"]}}}"#
 
-  private static func calls(_ arguments: String) throws -> JSONValue {
+  static func calls(_ arguments: String) throws -> JSONValue {
     let list = try #require(JSONValue(parsing: arguments)?.array)
     return ["toolCalls": .array(list.map { ["name": "f", "arguments": $0] })]
   }
@@ -210,41 +209,6 @@ struct PanelComparisonTests {
     #expect(Self.grades(view) == [false, false, true])
   }
 
-  @Test(arguments: [false, true])
-  func `a truth of the wrong type is refused, but a boolean may be 0`(asTool: Bool) throws {
-    let path = try ask(schema: #"{"properties":{"p":{"type":"boolean"}}}"#, asTool: asTool)
-    let replies = try [#"{"p":true}"#, #"{"p":false}"#].map {
-      asTool ? try Self.calls("[\($0)]") : JSONValue.string($0)
-    }
-    panel.replyAll(path, replies[0], replies[0], replies[1])
-    for mistyped in [#"{"p":0}"#, #"{"p":"false"}"#] + (asTool ? [] : ["2", #""false""#]) {
-      let body: JSONValue = ["value": .string(mistyped)]
-      #expect(panel.fixture.send(.put, path + "/truth", body.compactText).status == 422)
-    }
-    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"0"}"#)
-    #expect(Self.grades(view) == [false, false, true])
-  }
-
-  @Test(arguments: [#"{"a":2,"b":"text"}"#, #"{"a":"two"}"#, #"{"a":null}"#])
-  func `a truth that no member has is accepted if its compared types are`(truth: String) throws {
-    let schema = #"""
-      {"properties":{"a":{"anyOf":[{"type":"integer"},{"type":"string"}]},"b":{"type":"integer"}}}
-      """#
-    let path = try ask(schema: schema, compare: ["/a"])
-    panel.replyAll(path, #"{"a":1}"#, #"{"a":1}"#, #"{"a":1}"#)
-    let body: JSONValue = ["value": .string(truth)]
-    let view = panel.fixture.must(.put, path + "/truth", body.compactText)
-    #expect(Self.grades(view) == [false, false, false])
-  }
-
-  @Test(arguments: [("string", "150"), ("boolean", "False"), ("boolean", "0")])
-  func `a bare truth is accepted if every draft has null`(type: String, truth: String) throws {
-    let path = try ask(schema: #"{"properties":{"p":{"type":["\#(type)","null"]}}}"#)
-    panel.replyAll(path, #"{"p":null}"#, #"{"p":null}"#, #"{"p":null}"#)
-    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"\#(truth)"}"#)
-    #expect(Self.grades(view) == [false, false, false])
-  }
-
   @Test func `a bare truth is no value of a field that is not compared`() throws {
     let path = try ask(schema: #"{"properties":{"a":{},"b":{}}}"#, compare: ["/a"])
     panel.replyAll(path, #"{"b":"no"}"#, #"{"b":"no"}"#, #"{"a":"no"}"#)
@@ -294,7 +258,6 @@ struct PanelComparisonTests {
       #"{"name":"f","arguments":["17 * 23",5]}"#, #"{"toolCalls":[]}"#, #"{"f":{"limit":5}}"#,
       #"{"function_call":{"name":"f","arguments":{}}}"#, #""{\"limit\":5}""#, #""limit":5}"#,
       #"<tool_call>{"name":"f","arguments":{}}</tool_call>"#, "f(limit=5);", "functions.f(limit=5)",
-      "['17 * 23', 5]",
     ], [nil, ["/q"]] as [JSONValue?])
   func `a malformed call is refused as a truth, and can be corrected`(
     malformed: String, compare: JSONValue?
@@ -419,7 +382,7 @@ struct PanelComparisonTests {
     panel.replyAll(path, step: 1, ballot, ballot, ballot)
   }
 
-  private static func grades(_ view: JSONValue) -> [Bool?] {
+  static func grades(_ view: JSONValue) -> [Bool?] {
     (view["members"]?.array ?? []).map { $0["correct"]?.bool }
   }
 

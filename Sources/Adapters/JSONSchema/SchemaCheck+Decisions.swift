@@ -16,21 +16,11 @@ extension SchemaCheck {
 
   /// Returns the decision in which a text is the value of a field, read as the field's JSON type.
   package static func decision(stating text: String, for field: JSONMember) -> JSONValue? {
-    let parsed = field.value.bool == nil ? JSONValue(parsing: text) : parseBoolean(text)
+    let parsed = JSONValue(parsing: field.value.bool == nil ? text : text.lowercased())
     let isUnquoted =
       field.value.string != nil ? parsed?.string == nil : field.value.isNull && parsed == nil
     let value = isUnquoted ? .string(text) : parsed
     return value.map { JSONValue.object([JSONMember(key: field.key, value: $0)]).normalized }
-  }
-
-  /// Data sets also write booleans in capitals, or as 0 and 1.
-  private static func parseBoolean(_ text: String) -> JSONValue? {
-    let parsed = JSONValue(parsing: text.lowercased())
-    switch parsed?.normalized.integer {
-    case 0: return .bool(false)
-    case 1: return .bool(true)
-    default: return parsed
-    }
   }
 
   /// Returns a decision as a draft lists it; `nil` if it has no fields or is too large.

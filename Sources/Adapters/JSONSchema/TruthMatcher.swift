@@ -68,12 +68,15 @@ package struct TruthMatcher {
       let stated = (arguments(call).object ?? []).filter { compared[$0.key] != nil }
       return check.rejectsType(of: stated, beside: arguments(model))
     }
-    // A bare value is read with the type of a draft's value, so one of those must be valid.
-    let showsType = drafts.contains { draft in
+    // A bare value is read with the type of a draft's value, which must be valid. Where the schema
+    // allows a string, any text is.
+    let needsOtherType = drafts.contains { draft in
       guard let field = draft.onlyField, !field.value.isEmptyField else { return false }
-      return !isMistypedCall(draft.calls[0])
+      let asText = JSONValue.object([JSONMember(key: field.key, value: .string(truth.text))])
+      let call = draft.calls[0]
+      return !isMistypedCall(call) && isMistypedCall(call.merging(["arguments": asText]))
     }
-    guard showsType || !truth.calls.isEmpty else { return false }
+    guard needsOtherType || !truth.calls.isEmpty else { return false }
     let readings = readings(of: truth, among: drafts)
     return !readings.isEmpty && readings.allSatisfy { $0.contains(where: isMistypedCall) }
   }
@@ -99,15 +102,18 @@ package struct TruthMatcher {
     // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
     let winnerCallsTool = drafts.first?.calls.first?["name"] != nil
     let selecting = Self.toolsWithSelection(in: drafts.flatMap(\.parts))
+    let literal = Self.literal(data, beside: drafts.compactMap(\.onlyField?.value))
     var readings = drafts.flatMap { draft -> [JSONValue] in
       guard let call = draft.calls.first else { return [] }
       let tool = call["name"]?.string
       let omitsCompared = selecting.contains(tool) && draft.parts[0].selection == nil
       let takesValue = !omitsCompared && (winnerCallsTool || tool == nil)
       let field = takesValue ? draft.onlyField : nil
-      return statedArguments(truth.text, data, of: call, onlyField: field).map {
-        .present(["name": call["name"], "arguments": $0])
+      var stated = statedArguments(truth.text, data, of: call, onlyField: field)
+      if let field, let literal {
+        stated.append(.object([JSONMember(key: field.key, value: literal)]))
       }
+      return stated.map { .present(["name": call["name"], "arguments": $0]) }
     }
     // A data set may have further fields, which do not matter if others are compared.
     if let data, indexOfReply(taking: data, among: drafts.map(\.calls)) == nil,
@@ -128,10 +134,19 @@ package struct TruthMatcher {
     let whole = data.flatMap { mayBeArguments($0, of: call) ? $0 : nil }
     guard let onlyField else { return [whole].compactMap(\.self) }
     if let whole, !mayAlsoBeValue(whole, of: onlyField.key, in: call) { return [whole] }
-    // Beside a string, `null` would only be read as that word.
-    let empty =
-      data == .null ? JSONValue.object([JSONMember(key: onlyField.key, value: .null)]) : nil
-    return [whole, SchemaCheck.decision(stating: text, for: onlyField), empty].compactMap(\.self)
+    return [whole, SchemaCheck.decision(stating: text, for: onlyField)].compactMap(\.self)
+  }
+
+  /// Returns a value that a truth stands for whatever the type of a draft's value: `null`, or a
+  /// boolean that a data set has written as 0 or 1 if no draft has a number.
+  private static func literal(_ data: JSONValue?, beside values: [JSONValue]) -> JSONValue? {
+    if data == .null { return .null }
+    let hasBoolean = values.contains { $0.bool != nil }
+    let hasNumber = values.contains { $0.double != nil }
+    guard hasBoolean, !hasNumber, let bit = data?.normalized.integer, (0...1).contains(bit) else {
+      return nil
+    }
+    return .bool(bit == 1)
   }
 
   /// Whether data can be all the arguments of a call like this one.
@@ -145,7 +160,7 @@ package struct TruthMatcher {
   /// A field that the schema does not declare may be a wrapper that the model has made up.
   private func mayAlsoBeValue(_ data: JSONValue, of name: String, in call: JSONValue) -> Bool {
     let isDeclared = schema(call, 1).declaredNames(for: arguments(call)).contains(name)
-    return isDeclared && (data == [:] || hasUnknownField(data, beside: call))
+    return isDeclared && hasUnknownField(data, beside: call)
   }
 
   private func hasUnknownField(_ data: JSONValue, beside call: JSONValue) -> Bool {

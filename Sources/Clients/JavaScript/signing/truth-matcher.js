@@ -45,18 +45,18 @@ function readingsOf(truth, data, replies, drafts, prompt) {
   // Beside a reply in words, "Paris" is a short answer and not the argument of a search.
   const winnerCallsTool = Boolean(replies[0]?.[0]?.name);
   const selecting = toolsWithSelection(drafts.flat());
-  const readings = replies.flatMap(([call, ...others], index) => {
+  const fields = replies.map((calls) => onlyField(calls, prompt));
+  const literals = literalsOf(data, fields.map((field) => field?.[1]));
+  const readings = replies.flatMap(([call], index) => {
     if (!call) return [];
     const isWhole = mayBeArguments(data, call, prompt);
     const stated = isWhole ? [data] : [];
-    const decided = compared(call.arguments, schemaOf(call.name, prompt), pointersOf(prompt));
-    const fields = others.length === 0 && isObject(decided) ? Object.entries(decided) : [];
+    const field = fields[index];
     const omitsCompared = selecting.includes(call.name) && !drafts[index][0].selection;
-    if (fields.length === 1 && !omitsCompared && (winnerCallsTool || !call.name)) {
-      const [[name, value]] = fields;
+    if (field && !omitsCompared && (winnerCallsTool || !call.name)) {
+      const [name, value] = field;
       if (!isWhole || mayAlsoBeValue(data, name, call, prompt)) stated.push({ [name]: valueLike(value, truth) });
-      // Beside a string, null would only be read as that word.
-      if (data === null) stated.push({ [name]: null });
+      stated.push(...literals.map((literal) => ({ [name]: literal })));
     }
     return stated.map((given) => [{ ...call, arguments: given }]);
   });
@@ -65,6 +65,26 @@ function readingsOf(truth, data, replies, drafts, prompt) {
   const winning = replies[0]?.[0];
   const hasCompared = winning && selectionOf(data, schemaOf(winning.name, prompt), pointersOf(prompt), false);
   return hasCompared ? [...readings, [{ ...winning, arguments: data }]] : readings;
+}
+
+/** Returns the compared field of a single call, if it has just one.
+ * @param {Fields[]} calls @param {Fields} prompt @returns {[string, any] | undefined} */
+function onlyField(calls, prompt) {
+  if (calls.length !== 1) return undefined;
+  const decided = compared(calls[0].arguments, schemaOf(calls[0].name, prompt), pointersOf(prompt));
+  const fields = isObject(decided) ? Object.entries(decided) : [];
+  return fields.length === 1 ? fields[0] : undefined;
+}
+
+/** Returns what a truth stands for whatever the type of a draft's value: null, or a boolean that a data set has
+ * written as 0 or 1 if no draft has a number.
+ * @param {any} data @param {any[]} values @returns {(boolean | null)[]} */
+function literalsOf(data, values) {
+  if (data === null) return [null];
+  const types = values.map((value) => typeof value);
+  const hasNumber = types.some((type) => ["number", "bigint", "symbol"].includes(type));
+  const meansBoolean = types.includes("boolean") && !hasNumber;
+  return meansBoolean && (data === 0 || data === 1) ? [data === 1] : [];
 }
 
 /** Returns whether data can be all the arguments of a call like this one.
@@ -81,7 +101,7 @@ function mayBeArguments(data, call, prompt) {
  * @param {any} data @param {string} name @param {Fields} call @param {Fields} prompt */
 function mayAlsoBeValue(data, name, call, prompt) {
   const isDeclared = namesDeclaredFor(call.arguments, schemaOf(call.name, prompt)).includes(name);
-  return isDeclared && isObject(data) && (Object.keys(data).length === 0 || hasUnknownField(data, call, prompt));
+  return isDeclared && isObject(data) && hasUnknownField(data, call, prompt);
 }
 
 /** @param {Fields} data @param {Fields} call @param {Fields} prompt */
@@ -152,12 +172,7 @@ function schemaOf(tool, prompt) {
 /** Reads a text as a value of the same JSON type as another.
  * @param {any} other @param {string} text */
 function valueLike(other, text) {
-  if (typeof other === "boolean") {
-    // Data sets also write booleans in capitals, or as 0 and 1.
-    const value = parsedExactly(text.toLowerCase());
-    return value === 0 || value === 1 ? Boolean(value) : value;
-  }
-  const value = parsedExactly(text);
+  const value = parsedExactly(typeof other === "boolean" ? text.toLowerCase() : text);
   return typeof other === "string" && typeof value !== "string" ? text : value;
 }
 

@@ -55,7 +55,8 @@ extension PanelPrompt {
     let mayAvoidTools = !callableTools.isEmpty && !requiresTool
     let isData = truth.calls.first?["arguments"]?.object != nil
     if isData || !mayAvoidTools, matcher.isMistyped(truth, among: replies) {
-      throw APIProblem(field: "value", rule: "type", "has a type that the schema does not allow")
+      throw APIProblem(
+        field: "value", rule: "type", "must give each field a type that the schema allows")
     }
   }
 
@@ -167,12 +168,13 @@ extension PanelPrompt {
     let called = Set(replies.joined().compactMap { $0["name"]?.string })
     let text = Self.withoutFence(truth.text).filter { !$0.isWhitespace && $0 != "\\" }
     let hasField = text.contains("\":") && text.contains { "{}".contains($0) }
+    let toolReplies = replies.filter { $0.first?["name"] != nil }
     guard let data = JSONValue(parsing: truth.text), data.string == nil else {
       let opensObject = text.first { $0 != "[" } == "{" && text.contains { ":\"".contains($0) }
-      let isPythonList = !called.isEmpty && text.hasPrefix("['")
+      let arguments = toolReplies.flatMap { $0[0]["arguments"]?.object ?? [] }
+      let isPythonList = text.hasPrefix("['") && arguments.contains { $0.value.array != nil }
       return hasField || opensObject || isPythonList || called.contains(Self.toolName(inCode: text))
     }
-    let toolReplies = replies.filter { $0.first?["name"] != nil }
     let fitsCall = { matcher.indexOfReply(taking: $0, among: toolReplies) != nil }
     if called.isEmpty || fitsCall(data) { return false }
     // A list of arguments does not say which tools are called.

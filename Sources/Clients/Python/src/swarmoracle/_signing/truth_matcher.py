@@ -9,7 +9,7 @@ from __future__ import annotations
 import unicodedata
 from typing import Any, NamedTuple
 
-from .canonical import parsed, sorted_json
+from .canonical import NumberText, parsed, sorted_json
 from .closed_fields import Omission, decision, declared_names, is_empty, omitted_labels, selected_fields
 from .draft_keys import is_data, output_schema, parameters_of, pointers_of
 from .wire import Fields
@@ -55,20 +55,21 @@ def _readings(
     # Beside a reply in words, "Paris" is a short answer and not the argument of a search.
     winner_calls_tool = any(call["name"] for calls in replies[:1] for call in calls)
     selecting = _tools_with_selection([part for parts in drafts for part in parts])
+    fields = [_only_field(calls, prompt) for calls in replies]
+    literals = _literals(data, [value for field in fields for value in field.values()])
     readings = []
-    for (call, *others), parts in zip(filter(None, replies), filter(None, drafts), strict=True):
+    for calls, parts, field in zip(replies, drafts, fields, strict=True):
+        if not calls:
+            continue
+        call = calls[0]
         is_whole = _may_be_arguments(data, call, prompt)
         stated = [data] if is_whole else []
-        decided = _compared(call["arguments"], _schema(call, prompt), pointers_of(prompt))
-        has_one_field = not others and isinstance(decided, dict) and len(decided) == 1
         omits_compared = call["name"] in selecting and not parts[0].selection
-        if has_one_field and not omits_compared and (winner_calls_tool or not call["name"]):
-            [(name, value)] = decided.items()
+        if field and not omits_compared and (winner_calls_tool or not call["name"]):
+            [(name, value)] = field.items()
             if not is_whole or _may_also_be_value(data, name, call, prompt):
                 stated.append({name: _value_like(value, truth)})
-            # Beside a string, null would only be read as that word.
-            if data is None:
-                stated.append({name: None})
+            stated += [{name: literal} for literal in literals]
         readings += [[call | {"arguments": arguments}] for arguments in stated]
     # A data set may have further fields, which do not matter if others are compared.
     fits_a_call = any(_may_be_arguments(data, calls[0], prompt) for calls in replies if calls)
@@ -76,6 +77,26 @@ def _readings(
         if _selection(data, _schema(call, prompt), pointers_of(prompt), fills_nulls=False):
             readings.append([call | {"arguments": data}])
     return readings
+
+
+def _only_field(calls: list[Fields], prompt: Fields) -> Fields:
+    """Returns the compared field of a single call, if it has just one."""
+    if len(calls) != 1:
+        return {}
+    decided = _compared(calls[0]["arguments"], _schema(calls[0], prompt), pointers_of(prompt))
+    return decided if isinstance(decided, dict) and len(decided) == 1 else {}
+
+
+def _literals(data: Any, values: list[Any]) -> list[bool | None]:
+    """Returns what a truth stands for whatever the type of a draft's value.
+
+    That is null, or a boolean that a data set has written as 0 or 1 if no draft has a number.
+    """
+    if data is None:
+        return [None]
+    types = {*map(type, values)}
+    means_boolean = bool in types and types.isdisjoint({int, float, NumberText})
+    return [bool(data)] if means_boolean and type(data) is int and data in (0, 1) else []
 
 
 def _may_be_arguments(data: Any, call: Fields, prompt: Fields) -> bool:
@@ -93,7 +114,7 @@ def _may_be_arguments(data: Any, call: Fields, prompt: Fields) -> bool:
 def _may_also_be_value(data: Any, name: str, call: Fields, prompt: Fields) -> bool:
     """A field that the schema does not declare may be a wrapper that the model has made up."""
     is_declared = name in declared_names(call["arguments"], _schema(call, prompt))
-    return is_declared and isinstance(data, dict) and (not data or _has_unknown_field(data, call, prompt))
+    return is_declared and isinstance(data, dict) and _has_unknown_field(data, call, prompt)
 
 
 def _has_unknown_field(data: Fields, call: Fields, prompt: Fields) -> bool:
@@ -164,11 +185,7 @@ def _text(data: Any) -> str:
 
 def _value_like(other: Any, text: str) -> Any:
     """Reads a text as a value of the same JSON type as another."""
-    if isinstance(other, bool):
-        # Data sets also write booleans in capitals, or as 0 and 1.
-        value = parsed(text.lower())
-        return bool(value) if value in (0, 1) else value
-    value = parsed(text)
+    value = parsed(text.lower() if isinstance(other, bool) else text)
     return text if type(other) is str and type(value) is not str else value
 
 
