@@ -119,14 +119,20 @@ import Testing
   }
 
   @Test(arguments: [
-    ["executed"], ["executed WHERE height = 5"], ["executed", "rows", "events"],
-    ["executed", "rows", "outcomes"], ["executed", "events", "outcomes"],
+    ["executed"], ["executed WHERE height = 5"], ["executed", "rows"], ["executed", "events"],
   ])
   func `a lost root is detected`(losses: [String]) throws {
     let directory = try TemporaryDirectory()
     try LedgerDatabase.make(directory, blocks: 5)
     for loss in losses { try tamper(directory, "DELETE FROM \(loss)") }
     #expect(try LedgerDatabase.open(directory).reads.lossFindings().map(\.table) == ["executed"])
+  }
+
+  @Test func `blocks and result codes need no root before the first flush`() throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    for table in ["executed", "rows", "events"] { try tamper(directory, "DELETE FROM \(table)") }
+    #expect(try LedgerDatabase.open(directory).reads.lossFindings() == [])
   }
 
   @Test func `a lost chain ID hides no other loss`() throws {

@@ -163,19 +163,19 @@ extension LedgerReads {
     return findings
   }
 
-  /// Whether anything is stored that only the execution of a later block can have written.
+  /// Whether anything is stored that is committed with the root of a later block. Result codes are
+  /// not: they are stored with their block, while roots are written behind.
   private func hasResults(after executedHeight: UInt64?) throws(LedgerError) -> Bool {
     func hasRecord(in table: String) throws(LedgerError) -> Bool {
       let height = ColumnValue.integer(Int64(clamping: executedHeight ?? 0))
       return try !select("SELECT 1 FROM \(table) WHERE height > ? LIMIT 1", [height]).isEmpty
     }
     if try hasRecord(in: "events") { return true }
-    // The other tables are not ordered by height, and a root shows whether its rows are current.
+    // Rows are not ordered by height, and a root shows whether they are current.
     guard executedHeight == nil else { return false }
     if try value(LedgerMeta.firstHeight) != nil { return true }
     // The rows of a new chain are at height 0, and have no root until a block is executed.
-    if try hasRecord(in: "rows") { return true }
-    return try hasRecord(in: "outcomes")
+    return try hasRecord(in: "rows")
   }
 
   /// Whether events are lost between these and earlier ones. Only the oldest are ever pruned.
