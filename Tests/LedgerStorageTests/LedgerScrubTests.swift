@@ -1,5 +1,6 @@
 import Database
 import LedgerStorage
+import Platform
 import Primitives
 import Records
 import StorageTestKit
@@ -90,6 +91,21 @@ import Testing
     try tamper(directory, "UPDATE \(table) SET \(column) = \(column) + 1000")
     let findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
     #expect(findings.contains { $0.table == table }, "\(findings)")
+  }
+
+  /// One copy is in the table, and the other in the index.
+  @Test(arguments: [0, 1], [1, 100])
+  func `a flipped bit in the height of a row is detected`(copy: Int, limit: Int) throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    try tamper(directory, "UPDATE rows SET height = 0x7172737475767778 WHERE rowid = 1")
+    #expect(try LedgerScrubTests.scrub(directory, limit: limit).findings == [])
+    let path = "\(directory.ledger)/ledger.db"
+    let copies = TestFiles.read(path).ranges(of: Array(UInt8(0x71)...0x78))
+    try #require(copies.count == 2)
+    try DiskFile(updating: path).write([0x79], at: copies[copy].upperBound - 1)
+    let findings = try LedgerScrubTests.scrub(directory, limit: limit).findings
+    #expect(findings.map(\.finding) == ["its height does not match the index"])
   }
 
   @Test(arguments: ["blocks", "executed", "events"], [1, 2, 100])

@@ -63,6 +63,7 @@ package struct LedgerScrub: Sendable {
           lastHeight = nil
         }
         for values in rows { try check(values, of: table, reads, &result) }
+        if table == .rows { result.findings += try reads.heightFindings(in: rows) }
       }
     } catch {
       guard case .corrupt(let findings) = error.reason else { throw error }
