@@ -143,6 +143,7 @@ final class ScenarioDrill {
     verdict.skippedStatements = ScenarioPlan.skipped(of: scenario, isSimulated: hosts != nil)
     schedule.report(to: &verdict)
     let log = try checker.evaluate(&verdict, of: clients, from: start, to: end, loadEnd: loadEnd)
+    if let hosts { verdict.expectations.append(hosts.checkRepairs()) }
     let timeline = checker.timeline(verdict, log, from: start, to: end)
     return Result(verdict: verdict, timeline: timeline, history: log.history)
   }

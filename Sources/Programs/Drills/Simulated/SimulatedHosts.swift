@@ -1,4 +1,6 @@
 internal import Configuration
+internal import Histories
+internal import LaneStorage
 internal import Platform
 internal import Primitives
 internal import ProgramKit
@@ -179,6 +181,18 @@ final class SimulatedHosts {
       try injector.kill(node)
       if corruptFiles[node] != nil { injector.recordDataLoss(node) }
     }
+  }
+
+  /// Checks that no node has taken intact data for corrupt. Its repair would hide that, until the
+  /// node has no peer to copy from or reaches the limit of repairs.
+  func checkRepairs() -> ControlVerdict.Expectation {
+    let intactNodes = machines.indices.filter { corruptFiles[$0] == nil }
+    let histories = intactNodes.flatMap { files(below: "\(machines[$0].directory)/data") }
+      .filter { Files.name(of: $0) == RepairLog.historyName }
+    return .init(
+      "no node repairs intact data",
+      actual: histories.isEmpty ? "as expected" : "see \(histories.joined(separator: ", "))",
+      isMet: histories.isEmpty)
   }
 
   private func isImpaired(_ node: Int) -> Bool {
