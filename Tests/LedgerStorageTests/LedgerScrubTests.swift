@@ -105,7 +105,39 @@ import Testing
     try #require(copies.count == 2)
     try DiskFile(updating: path).write([0x79], at: copies[copy].upperBound - 1)
     let findings = try LedgerScrubTests.scrub(directory, limit: limit).findings
-    #expect(findings.map(\.finding) == ["its height does not match the index"])
+    #expect(findings.map(\.finding) == ["it is missing from the index rows_by_height"])
+  }
+
+  @Test func `a flipped bit is detected in every index`() throws {
+    let directory = try TemporaryDirectory()
+    try LedgerDatabase.make(directory, blocks: 5)
+    // These records are not valid, but they fill the indexes that would be empty.
+    try tamper(directory, "UPDATE rows SET value = x'21000000000000000000' WHERE rowid = 2")
+    try tamper(directory, "UPDATE rows SET value = x'0e00' WHERE rowid = 3")
+    try tamper(directory, "INSERT INTO packs VALUES (2, x'0100', 1, 3, x'', x'')")
+    func indexFindings() throws -> [String] {
+      let findings = try LedgerScrubTests.scrub(directory, limit: 4).findings
+      return findings.map(\.finding).filter { $0.contains("index") }
+    }
+    #expect(try indexFindings() == [])
+    let path = "\(directory.ledger)/ledger.db"
+    let file = TestFiles.read(path)
+    // The scan of the rows follows their primary key.
+    let indexes = try SQLiteFile(path: path).open(.reader).rows(
+      """
+      SELECT name, rootpage FROM sqlite_schema
+      WHERE type = 'index' AND name != 'sqlite_autoindex_rows_1'
+      """
+    ) { (name: $0.text(0), page: (Int($0.integer(1)) - 1) * DiskBlock.byteCount) }
+    #expect(!indexes.isEmpty)
+    for (name, page) in indexes {
+      // The page is a leaf, whose first cell starts with its length and ends with a row ID.
+      let cell = page + Int(file[page + 8]) << 8 + Int(file[page + 9])
+      let offset = cell + Int(file[cell])
+      try DiskFile(updating: path).write([file[offset] ^ 64], at: offset)
+      #expect(try indexFindings().contains("it is missing from the index \(name)"), "\(name)")
+      try DiskFile(updating: path).write([file[offset]], at: offset)
+    }
   }
 
   @Test(arguments: ["blocks", "executed", "events"], [1, 2, 100])

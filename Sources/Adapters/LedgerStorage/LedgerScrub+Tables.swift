@@ -163,21 +163,6 @@ extension LedgerReads {
     return findings
   }
 
-  /// Compares the change heights of a scanned batch of rows with the index that the change feed
-  /// reads. No digest covers them, since they differ between nodes.
-  func heightFindings(in batch: [[ColumnValue]]) throws(LedgerError) -> [LedgerFinding] {
-    // Heights were added with packs.
-    guard let first = batch.first, let last = batch.last, try has(table: "packs") else { return [] }
-    return try select(
-      """
-      SELECT key FROM rows AS stored INDEXED BY sqlite_autoindex_rows_1
-      WHERE (table_number, key) BETWEEN (?, ?) AND (?, ?) AND NOT EXISTS (
-        SELECT 1 FROM rows INDEXED BY rows_by_height
-        WHERE table_number = stored.table_number AND height = stored.height AND key = stored.key)
-      """, [first[0], first[1], last[0], last[1]]
-    ).map { LedgerFinding("rows", $0[0].name, "its height does not match the index") }
-  }
-
   /// Whether anything is stored that is committed with the root of a later block. Result codes are
   /// not: they are stored with their block, while roots are written behind.
   private func hasResults(after executedHeight: UInt64?) throws(LedgerError) -> Bool {

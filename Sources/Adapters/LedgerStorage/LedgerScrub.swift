@@ -63,7 +63,7 @@ package struct LedgerScrub: Sendable {
           lastHeight = nil
         }
         for values in rows { try check(values, of: table, reads, &result) }
-        if table == .rows { result.findings += try reads.heightFindings(in: rows) }
+        result.findings += try table.indexFindings(in: rows, reads)
       }
     } catch {
       guard case .corrupt(let findings) = error.reason else { throw error }
@@ -86,18 +86,31 @@ package struct LedgerScrub: Sendable {
 }
 
 extension LedgerScrub.Table {
+  /// The columns by which the table is scanned.
+  var key: [String] {
+    switch self {
+    case .blocks, .executed, .events: ["height"]
+    case .cut: ["lane"]
+    case .rows: ["table_number", "key"]
+    case .packs: ["id"]
+    case .outcomes: ["lane", "number"]
+    case .epochs: ["epoch"]
+    case .meta: ["name"]
+    }
+  }
+
   fileprivate var scan: TableScan {
-    let (columns, key) =
+    let columns =
       switch self {
-      case .blocks: ("\(StoredBlock.columns), epoch, view", ["height"])
-      case .cut: ("lane, number, digest", ["lane"])
-      case .executed: (StoredRoots.columns, ["height"])
-      case .rows: ("table_number, key, value, digest", ["table_number", "key"])
-      case .packs: ("id, \(RowPack.columns)", ["id"])
-      case .outcomes: (StoredOutcome.columns, ["lane", "number"])
-      case .events: (LedgerEvents.columns, ["height"])
-      case .epochs: (StoredEpoch.columns, ["epoch"])
-      case .meta: ("name, bytes, checksum", ["name"])
+      case .blocks: "\(StoredBlock.columns), epoch, view"
+      case .cut: "lane, number, digest"
+      case .executed: StoredRoots.columns
+      case .rows: "table_number, key, value, digest"
+      case .packs: "id, \(RowPack.columns)"
+      case .outcomes: StoredOutcome.columns
+      case .events: LedgerEvents.columns
+      case .epochs: StoredEpoch.columns
+      case .meta: "name, bytes, checksum"
       }
     // Height 0 is the chain's initial state, which has no block.
     let start: [ColumnValue] = self == .blocks || self == .executed ? [.integer(0)] : []
