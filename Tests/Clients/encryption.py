@@ -12,6 +12,7 @@ import random
 import shutil
 import sqlite3
 import subprocess
+import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -98,6 +99,26 @@ class Lifecycle(Case):
         self.assert_encrypted(self.home / "swarm/node-2")
         self.tool("cluster plan 127.0.0.1 127.0.0.2 --secure --from backups")
         self.assert_encrypted(self.home / "plan/node-2", "plan/master-keys/node-2.key")
+
+    def test_verify_finds_no_gap_beside_writes(self):
+        """Large writes bypass the tail journal, so the small ones there do not continue an older view of the log."""
+        self.up("1 --encrypt")
+        self.send("PUT", "/v1/collections/notes", {"policy": "lww"})
+        stop = threading.Event()
+
+        def write():
+            for number in itertools.takewhile(lambda _: not stop.is_set(), itertools.count()):
+                self.ask(number, "local")
+                self.send("PUT", "/v1/records/notes/large", {"value": os.urandom(8_150).hex()})
+
+        with ThreadPoolExecutor(1) as pool:
+            writer = pool.submit(write)
+            try:
+                for _ in range(10):
+                    self.tool("verify swarm/node-1")
+            finally:
+                stop.set()
+        writer.result()
 
     def test_a_wrong_key_changes_nothing_and_a_credential_comes_first(self):
         self.up("1 --encrypt")

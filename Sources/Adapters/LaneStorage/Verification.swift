@@ -40,9 +40,10 @@ package enum Verification {
     var stateReport = VerificationReport()
     let mark = LaneMark(of: directory)
     let state = try openRows(in: directory, &stateReport)
-    let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     check(.rows, in: &stateReport) { () throws(SQLiteError) in try state.map(beginSnapshot) }
     let tail = try TailJournal.read(in: directory)
+    // Only now, since a reader of an encrypted database sees no commit after it has opened it.
+    let log = try DatabaseFile.log.file(in: directory).open(.reader, cacheBytes: 8 * 1_048_576)
     check(.head, in: &report) { () throws(SQLiteError) in try beginSnapshot(log) }
 
     _ = FileCheck(connection: log, file: .log, tables: tables).run(&report)
