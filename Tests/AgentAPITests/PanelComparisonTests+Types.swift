@@ -45,6 +45,20 @@ extension PanelComparisonTests {
     #expect(Self.grades(view) == [false, false, false])
   }
 
+  @Test(
+    arguments: [false, true], [("null", [true, true, false]), ("1", [false, false, true])])
+  func `a bare truth is for a field that the winner omits`(
+    asTool: Bool, truth: (text: String, grades: [Bool])
+  ) throws {
+    let path = try ask(schema: #"{"properties":{"p":{"type":"string"}}}"#, asTool: asTool)
+    let replies = try ["{}", #"{"p":"1"}"#].map {
+      asTool ? try Self.calls("[\($0)]") : JSONValue.string($0)
+    }
+    panel.replyAll(path, replies[0], replies[0], replies[1])
+    let view = panel.fixture.must(.put, path + "/truth", #"{"value":"\#(truth.text)"}"#)
+    #expect(Self.grades(view) == truth.grades)
+  }
+
   @Test func `1 is no boolean if a draft has a number`() throws {
     let path = try ask(schema: #"{"properties":{"p":{}}}"#)
     panel.replyAll(path, #"{"p":true}"#, #"{"p":true}"#, #"{"p":1}"#)

@@ -73,9 +73,12 @@ extension PanelPrompt {
     {
       return drafts[index]
     }
-    guard winner["unmatched"] != nil else { return winner }
+    let omitsField = { (draft: JSONValue) in
+      draft["unmatched"] != nil || comparedFields(of: draft) == [:]
+    }
+    guard omitsField(winner) else { return winner }
     let complete = drafts.first {
-      $0["fields"] != nil && $0["unmatched"] == nil && tool($0) == tool(winner)
+      comparedFields(of: $0) != nil && !omitsField($0) && tool($0) == tool(winner)
     }
     return complete ?? winner
   }
