@@ -339,15 +339,25 @@ extension PanelHandler {
     }
     let keys = try prompt.keys(ofTruths: request.answers, among: texts.dropFirst().map(\.json))
     let answers = zip(shown, keys).flatMap { shown, keys in keys.map { (shown, $0) } }
-    guard prompt.votesOnClosedFields || backend.protocolVersion >= PanelComparison.protocolVersion
-    else {
-      return GroundTruth([answers[0]], to: texts[0], winner: consultation.winner)
-    }
     // The record tells whether a draft calls a tool, even if its text is erased.
     let withoutCall = consultation.draftsForTruth.filter { $0.kind != .toolCall }
-    return GroundTruth(
+    let truth = GroundTruth(
       answers, to: texts[0], winner: consultation.winner,
       accepting: request.answers.contains(where: prompt.namesNoCall) ? withoutCall : [])
+    if prompt.votesOnClosedFields || backend.protocolVersion >= PanelComparison.protocolVersion {
+      return truth
+    }
+    // A truth is final, so it must wait for aliases rather than grade a right member wrong. A
+    // signer chooses the values itself.
+    let isNew = consultation.resolution == nil && context.signed == nil
+    let resolution = truth.resolution(by: agent.agent)
+    let spellings = Set([resolution.value] + resolution.aliases).subtracting([truth.ownValue])
+    if isNew, consultation.draftsForTruth.contains(where: { spellings.contains($0.value) }) {
+      throw APIProblem(
+        needingVersion: PanelComparison.protocolVersion,
+        "a truth can match a draft that spells it differently")
+    }
+    return GroundTruth([answers[0]], to: texts[0], winner: consultation.winner)
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {
