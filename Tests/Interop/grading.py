@@ -95,6 +95,28 @@ class Grading(ClusterCase):
         self.restart()
         self.assertEqual([self.outcome(question)["winner"] for question in questions], ["Sydney", "Canberra"])
 
+    def test_a_short_answer_beside_tool_calls_is_right_after_its_erasure(self):
+        self.up("1")
+        members = self.register(3)
+        ids = [member["id"] for member in members]
+        self.send("PUT", f"/v1/panels/jury{FINAL}", {"members": ids, "decide": "vote"})
+        chat = {
+            "messages": [{"role": "user", "content": "Capital of France?"}],
+            "tools": [{"type": "function", "function": {"name": "search"}}],
+        }
+        request = {"panel": "jury", "chat": chat, "askEveryone": True, "waitMilliseconds": 0}
+        path = f"/v1/consultations/{self.send('POST', '/v1/consultations', request)['id']}"
+        call = {"toolCalls": [{"name": "search", "arguments": {"query": "France"}}]}
+        for member, draft in zip(members, [call, call, {"content": "Paris"}], strict=True):
+            step, headers = self.url(f"{path}/steps/0"), {"Authorization": f"Bearer {member['apiKey']}"}
+            self.until(lambda it=step, headers=headers: HTTP.get(it, headers=headers).raise_for_status())
+            HTTP.put(step, json=draft, headers=headers).raise_for_status()
+        self.send("GET", f"{path}?waitMilliseconds=30000")
+        self.tool(f"erase agent {ids[2]} {self.admin}")
+        result = self.send("PUT", f"{path}/truth{FINAL}", {"value": "Paris"})
+        grades = {member["agent"]: member["correct"] for member in result["members"]}
+        self.assertEqual([grades[agent] for agent in ids], [False, False, True])
+
     def test_refused_answers_earn_nothing(self):
         self.up("4")
         agents = self.register(3)

@@ -38,7 +38,8 @@ extension PanelPrompt {
       }
       // A truth is final, so a typing error must not grade every member wrong.
       if right.isEmpty, !storedKeys.contains(key) { try checkIsValid(truth, among: replies) }
-      return [key] + right.compactMap { storedKeys[$0] }
+      // The member that has given the short answer may be erased, so that no draft shows it.
+      return [key] + right.compactMap { storedKeys[$0] } + [short].compactMap(\.self)
     }
   }
 
