@@ -242,6 +242,9 @@ class Markers(ErasureCase):
         with connect(self.url(path, self.node_index).replace("http", "ws", 1), **options) as socket:
             for message in messages:
                 socket.send(json.dumps(message))
+            # On a busy host, the replay may begin later than the quiet time.
+            while not markers(data.encode()) >= KEPT:
+                data += socket.recv(60)
             with contextlib.suppress(TimeoutError):
                 while True:
                     data += socket.recv(QUIET_SECONDS)
