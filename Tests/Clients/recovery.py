@@ -14,6 +14,7 @@ from pathlib import Path
 
 import httpx2
 from local_cluster import HTTP, ClusterCase, eventually, node_settings
+from ports import reserve_base_port
 from swarmoracle import SwarmOracle
 
 
@@ -21,6 +22,8 @@ class RecoveryCase(ClusterCase):
     def start(self, options, directory="swarm"):
         if not hasattr(self, "home"):
             self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        if not (self.home / directory / "cluster.json").exists():
+            options += f" --base-port {reserve_base_port()}"
         output = self.tool(f"cluster up {options} --dir {directory} --detach")
         self.addCleanup(self.tool, f"cluster down --dir {directory}")
         self.apis = [node["api"] for node in json.loads((self.home / directory / "cluster.json").read_text())["nodes"]]

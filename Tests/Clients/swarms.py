@@ -17,6 +17,7 @@ from pathlib import Path
 import httpx2
 from local_cluster import HTTP, PROGRAM, eventually
 from mock_models import Models
+from ports import reserve_base_port
 from swarmoracle import SwarmOracle, shard
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -72,7 +73,7 @@ class Caller:
 def setUpModule():
     unittest.addModuleCleanup(WORK.cleanup)
     unittest.addModuleCleanup(run, "cluster down")
-    run("cluster up 4 --detach --environments")
+    run(f"cluster up 4 --detach --environments --base-port {reserve_base_port()}")
     NODES.extend(json.loads((HOME / "swarm/cluster.json").read_text())["nodes"])
 
 
