@@ -1,29 +1,24 @@
 /// The version of the formats and semantics that all nodes of a cluster must agree on.
 ///
 /// It covers operations, their rows and execution results; control commands and their snapshot;
-/// ledger snapshots; and peer messages. A cluster starts at `initial` and upgrades once every
-/// member supports a higher version. Until then, no node writes or sends that version. A node
-/// always reads every version that it supports, since its peers may see the upgrade first.
+/// ledger snapshots; and peer messages. A new chain starts at `latest`, and an existing one rises
+/// to it once every member supports it. Until then, no node writes or sends that version.
+///
+/// A node serves under `floor` and `latest`, and replays any version. The rules that only replay
+/// needs are in the folder `Earlier` of each module.
 package enum ProtocolVersion {
-  /// The version at which every cluster starts.
-  package static let initial: UInt16 = 1
   /// The highest version that this binary supports and advertises as its `protocolVersion`.
-  package static let latest: UInt16 = 9
+  package static let latest: UInt16 = 10
+  /// The lowest version under which a node accepts writes, and that a peer must support.
+  package static let floor: UInt16 = latest - 1
 
-  /// Returns the first release that supports a protocol version.
-  package static func firstRelease(supporting protocolVersion: UInt16) -> String {
-    switch protocolVersion {
-    case ...initial: "0.1.0"
-    case 2: "0.2.0"
-    case 3: "0.3.0"
-    case 4: "0.4.0"
-    case 5: "0.5.0"
-    case 6: "0.7.0"
-    case 7: "0.8.0"
-    case 8: "0.9.0"
-    case latest: "0.10.0"
-    // open set: protocol versions of future releases
-    default: "a newer version"
-    }
+  /// The first release that supports `latest`.
+  package static let latestRelease = "0.11"
+  /// The first release that supports `floor`.
+  package static let floorRelease = "0.10"
+
+  /// Returns the release that a node needs for a cluster whose active version is `version`.
+  package static func requiredRelease(under version: UInt16) -> String {
+    version > floor ? latestRelease : floorRelease
   }
 }
