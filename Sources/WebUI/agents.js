@@ -5,7 +5,7 @@ import { button, copyable, empty, facts, field, form, h, redraw, reload, table }
 import { questionLink } from './questions.js'
 import { isOperator } from './sign.js'
 import { capital, count, day, percent, short, swarm } from './swarm.js'
-import { ask, me, statementVersion } from './wire.js'
+import { ask, me } from './wire.js'
 
 export const title = 'Agents'
 export const rooms = id => id ? (me.agent?.id === id ? [`agent:${id}`] : []) : ['leaderboard']
@@ -56,7 +56,7 @@ async function record(id) {
     ask(`/v1/agents/${id}`),
     // Asked in vain at a node without a ledger, if that is not known yet.
     (swarm.head || !swarm.status) && ask(`/v1/agents/${id}?consistency=final`).catch(() => null),
-    ask(`/v1/questions?statementVersion=${statementVersion}&asker=${id}&limit=10`),
+    ask(`/v1/questions?asker=${id}&limit=10`),
     ask(`/v1/agents/${id}/statistics`),
     ask(`/v1/agents/${id}/answers?limit=10`)
   ])

@@ -2,7 +2,7 @@
 // The questions of a tag as compact rows: listed once, and then updated by events.
 import { reload } from './dom.js'
 import { compact, tally } from './tally.js'
-import { ask, statementVersion, wire } from './wire.js'
+import { ask, wire } from './wire.js'
 
 /** @typedef {import('./tally.js').Question} Question */
 /** @typedef {import('./tally.js').Row} Row */
@@ -105,7 +105,7 @@ export class Job {
    * @returns {Promise<{ questions: Question[], next?: string }>}
    */
   async #list(filter, cursor) {
-    const page = await ask(`/v1/questions?statementVersion=${statementVersion}&include=outcomes&limit=${pageSize}`
+    const page = await ask(`/v1/questions?include=outcomes&limit=${pageSize}`
       + `&tag=${encodeURIComponent(this.tag)}${filter}${cursor && `&cursor=${encodeURIComponent(cursor)}`}`)
     for (const question of page.questions) this.#store(question)
     return page

@@ -6,7 +6,7 @@ import { headline } from './markdown.js'
 import { drawQuestion, loadQuestion } from './question.js'
 import { signIn } from './sign.js'
 import { ago, count, now, percent, span } from './swarm.js'
-import { ask, me, statementVersion } from './wire.js'
+import { ask, me } from './wire.js'
 
 export const title = 'Questions'
 export const rooms = id => [id ? `question:${id}` : 'questions']
@@ -43,7 +43,7 @@ async function list() {
   let [cursor, next] = [pager.parameter('cursor')]
   // A filtered page may be short although more matches follow.
   for (let requests = 0; cursor !== null && questions.length < 20 && requests < 10; requests++) {
-    const page = await ask(`/v1/questions?statementVersion=${statementVersion}&limit=${20 - questions.length}${filter}${cursor}`)
+    const page = await ask(`/v1/questions?limit=${20 - questions.length}${filter}${cursor}`)
     questions.push(...page.questions)
     next = page.next
     cursor = next ? `&cursor=${encodeURIComponent(next)}` : null

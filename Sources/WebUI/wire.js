@@ -8,9 +8,6 @@ export const me = { token: '', agent: null }
 export const scope = /[?&]swarm=(?!main(?![\w-]))([a-z0-9-]+)/.exec(location.search)?.[1] ?? ''
 const scoped = path => scope ? path.replace(/^\/v1(?!\/swarms)/, `/v1/swarms/${scope}`) : path
 
-/** The page verifies no statements, so it asks for the questions of every protocol version. */
-export const statementVersion = 65535
-
 // Session storage survives a reload, but not the tab. Browsers can be set to deny it.
 const storageKey = `swarmoracle.identity${scope}`
 try {
@@ -111,7 +108,7 @@ function send(message) {
 }
 
 function connect() {
-  const path = scoped(`/v1/ws?statementVersion=${statementVersion}`)
+  const path = scoped('/v1/ws')
   socket = new WebSocket(`${location.protocol.replace('http', 'ws')}//${location.host}${path}`, 'swarmoracle.v1')
   socket.onopen = () => {
     if (me.token) send({ type: 'auth', token: me.token })

@@ -333,9 +333,11 @@ class Rows(Case):
 
 
 class Panels(Case):
-    def test_a_chat_prompt_says_whether_its_panel_derives_values(self):
+    def test_a_prompt_has_the_rules_of_its_panel(self):
         members = [agent.agents.me().id for agent in self.agents]
-        for derive, options, rules in ("on", {}, {"derive": True}), ("on", {"type": "short"}, {}), ("off", {}, {}):
+        fixed = {"fieldVote": True, "strict": True}
+        deriving = fixed | {"derive": True}
+        for derive, options, rules in ("on", {}, deriving), ("on", {"type": "short"}, deriving), ("off", {}, fixed):
             self.asker.panels.put("swarm", members=members, derive=derive)
             consultation = self.asker.consultations.create(text=QUESTION, **options).id
             prompt = self.task(self.agents[0], consultation, 0).raw["texts"][0]
@@ -524,7 +526,7 @@ class Panels(Case):
             self.assertEqual(self.verifiers(result.verdict | {"texts": texts}), [1, 1])
         self.assertEqual(self.verifiers(self.asker.consultations.receipt(consultation).raw)[0], 0)
 
-    def test_only_new_settings_need_the_operations_of_version_8(self):
+    def test_only_a_policy_needs_the_long_forms_of_the_operations(self):
         for options, tags in ({}, [39, 40]), ({"grace_seconds": 60}, [43, 44]):
             subject = uuid.UUID(self.consult(*["Canberra"] * 3, **options))
             self.asker.consultations.get(str(subject), wait_milliseconds=30_000)
@@ -953,13 +955,17 @@ class Raft(Case):
         self.client("agent-3").answers.submit(question, value="Canberra")
         self.assertTrue(self.client("agent-3").outcome(question).conclusive)
 
+    def create_again(self, swarm):
+        genesis = {"nonce": swarm["nonce"], "rules": swarm["rules"], "hosts": swarm["validators"]}
+        return self.cluster.operator().swarms.create("shared", **genesis)
+
     def test_the_same_genesis_continues_its_chain(self):
         question, swarm = self.settle(), json.loads(self.genesis.read_bytes())["swarm"]
         self.command("shared.admin", "settings", "retentionSeconds", "1")
         first = self.asker.ledger.block(1).hash
         self.cluster.run("cluster", "pause", 2)
         self.cluster.run("swarm", "terminate", "shared", "--force")
-        self.cluster.operator().swarms.create("shared", nonce=swarm["nonce"], hosts=swarm["validators"])
+        self.create_again(swarm)
         self.cluster.run("cluster", "resume", 2)
         eventually(lambda: self.client("asker", self.cluster.urls[1]).questions.ask(QUESTION), 30, SwarmOracleError)
         self.assertTrue(self.asker.outcome(self.settle()).conclusive)
@@ -973,7 +979,7 @@ class Raft(Case):
         for node in self.home.glob("node-*/"):
             eventually(lambda node=node: "closed at this node" in (node / "node.log").read_text())
             run(PROGRAM, "swarm", "purge", "shared", "--orphaned", "--dir", node)
-        created = self.cluster.operator().swarms.create("shared", nonce=swarm["nonce"], hosts=swarm["validators"])
+        created = self.create_again(swarm)
         self.assertEqual(created.state, "starting")
         for log in self.home.glob("node-*/node.log"):
             eventually(lambda log=log: "swarm=shared trouble=votes-lost" in log.read_text())

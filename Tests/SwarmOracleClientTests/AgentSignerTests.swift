@@ -46,7 +46,7 @@ struct AgentSignerTests {
   private static func key(swarm: String = "signed") -> AgentKey {
     let genesis = SwarmGenesis(
       cluster: ClusterID(digest: .zero), name: swarm, nonce: SwarmGenesis.nonce(admin: agent),
-      validators: [NodeID(key: .zero)])
+      protocolVersion: ProtocolVersion.latest, validators: [NodeID(key: .zero)])
     return AgentKey(genesis, token: "token", seed: .zero)
   }
 

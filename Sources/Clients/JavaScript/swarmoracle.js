@@ -44,8 +44,6 @@ const outcomeWaitsMax = 128;
 const outcomePollsMax = 8;
 // Shorter, since a signing client then asks another node: this one may withhold the verdict.
 const signedWaitMilliseconds = 5_000;
-// The latest protocol version whose questions a signing client can verify.
-const statementVersion = 9;
 // A longer timer would fire at once.
 const timerMax = 2 ** 31 - 1;
 // Stands for an idempotency key that is yet to be generated.
@@ -64,7 +62,6 @@ const surveyedMax = 16;
 const surveyPause = { milliseconds: 2_000, factor: 10 };
 // A proxy may pass a probe to another node than the request, so that surveys could go on forever.
 const staysMax = 3;
-const undecided = ["OPEN", "OPENING", "DEBATING"];
 // With these no request has left.
 const notSent = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "UND_ERR_CONNECT_TIMEOUT"];
 // The key files of the agents that this process has registered, by token, so that a token selects its key.
@@ -175,18 +172,6 @@ export class SwarmOracle {
    * is known; one without is never resent. Set `read` if the request writes nothing, so that it is
    * retried on other nodes regardless of its HTTP method. */
   async call(method, path, options = {}) {
-    const listsQuestions = method === "GET" && path === "/v1/questions";
-    if (listsQuestions && this.#mayBeSigned) {
-      try {
-        return await this.#call(method, path, { ...options, query: { statementVersion, ...options.query } });
-      } catch (error) {
-        if (!rejectsParameter(error, "statementVersion")) throw error;
-      }
-    }
-    return this.#call(method, path, options);
-  }
-
-  async #call(method, path, options) {
     const verified = this.#keyFile && (await this.#signed(method.toUpperCase(), path, options));
     if (!verified) return this.#send(method, path, options);
     return options.text ? json(verified) : verified;
@@ -310,15 +295,14 @@ export class SwarmOracle {
       } catch (error) {
         // After a failover the wait restarts, and may outlast the timeout. A proxy may cut it short.
         const mayBeWaiting = error.kind === "unreachable" || passes(error);
-        if (!(wait > 0 && (mayBeWaiting || rejectsParameter(error, "waitMilliseconds")))) throw error;
+        if (!(wait > 0 && mayBeWaiting)) throw error;
         waitsAtNode = false;
         continue;
       } finally {
         slots.release();
       }
       const now = performance.now();
-      // Nodes of version 0.7 and earlier do not say whether a question is settled.
-      if ((!undecided.includes(outcome.phase) && outcome.settled !== false) || now >= end) return outcome;
+      if (outcome.settled || now >= end) return outcome;
       const next = Math.min(sentAt + pause, end);
       if (next > now) await this.#wait(next - now, signal);
     }
@@ -372,7 +356,7 @@ export class SwarmOracle {
    * `patience`, the milliseconds to wait for a reachable node; `signal`, to close the stream. */
   events(...rooms) {
     const options = typeof rooms.at(-1) === "object" ? rooms.pop() : {};
-    return this.#stream(new Following(rooms, options.after, this.#mayBeSigned), options);
+    return this.#stream(new Following(rooms, options.after), options);
   }
 
   /** Cancels all calls and streams. */
@@ -382,11 +366,6 @@ export class SwarmOracle {
   }
 
   // Signed swarms
-
-  /** A custodial agent has no key, and cannot tell whether its swarm is signed. `main` never is. */
-  get #mayBeSigned() {
-    return this.#keyFile !== undefined || this.#swarm !== "main";
-  }
 
   /** Returns the signing module and the key. */
   async #signing() {
@@ -454,9 +433,7 @@ export class SwarmOracle {
   #headers(tries, path, token = this.token) {
     // The renewal of a lease waits neither for a position nor for a survey.
     const mayWait = path.startsWith("/v1/") && !/^\/v1(\/swarms\/[^/]+)?\/leases\//.test(path);
-    // Nodes of release 0.9 do not allow browsers to send the header.
-    const mayRequire = !globalThis.location || this.#preference.offering.has(tries.node);
-    const requiresLevels = this.preferQuorum && mayWait && mayRequire && tries.stays < staysMax;
+    const requiresLevels = this.preferQuorum && mayWait && tries.stays < staysMax;
     const sentAt = performance.now();
     const required = requiresLevels ? this.#preference.requiredLevels(sentAt) : [];
     const position = mayWait ? this.position : undefined;
@@ -464,7 +441,7 @@ export class SwarmOracle {
     tries.own.delete(tries.node);
     tries.attempt = { sentAt, required, position, drops: this.#drops };
     const { cluster } = this.#preference;
-    const words = [...(cluster && mayRequire ? [`cluster=${cluster}`] : []), ...required];
+    const words = [...(cluster ? [`cluster=${cluster}`] : []), ...required];
     const headers = {};
     if (token) headers.Authorization = `Bearer ${token}`;
     if (position) headers["X-Position"] = position;
@@ -785,8 +762,6 @@ export class SwarmOracle {
     const tries = new Tries(this.#nodes.length, this.#preferred, performance.now(), patience);
     const isOver = () => this.#closed || stop.signal.aborted || signal?.aborted;
     let wasOpen = false;
-    // Holds for one connection, since the next may reach an upgraded node.
-    let isOldNode = false;
     while (!isOver()) {
       const node = this.#nodes[tries.node];
       const limit = this.#limit(tryMilliseconds, stop.signal, signal);
@@ -794,7 +769,7 @@ export class SwarmOracle {
       let trouble = new SwarmOracleError("unreachable", "the stream ended");
       const note = (error) => void (trouble = unreachable(error, node));
       try {
-        const [path, own] = following.request(isOldNode);
+        const [path, own] = following.request();
         const headers = { ...this.#headers(tries, path), ...own, Accept: "text/event-stream" };
         const request = { headers, signal: limit.signal, redirect: "manual" };
         const response = await this.#fetch(node + this.#scoped(path), request).catch(note);
@@ -821,10 +796,6 @@ export class SwarmOracle {
           }
         } else if (response) {
           trouble = refusal(response, (await response.text().catch(note)) ?? "", node);
-          if (!isOldNode && rejectsParameter(trouble, "statementVersion")) {
-            isOldNode = true;
-            continue;
-          }
           // A swarm is unknown between its termination and its restore.
           if (!passes(trouble) && !(wasOpen && trouble.kind === "unknown-swarm")) throw trouble;
         }
@@ -835,7 +806,6 @@ export class SwarmOracle {
       }
       if (isOver()) return;
       following.broke();
-      isOldNode = false;
       const pause = hasMoved ? 0 : await this.#failed(tries, trouble);
       if (pause === null) {
         if (trouble.kind === "unknown-swarm") throw trouble;
@@ -906,8 +876,6 @@ class EventStream {
 /** The cluster and the consistency levels that a client requires of its node. */
 class Preference {
   cluster;
-  /** The nodes that have said what they serve. */
-  offering = new Set();
   // The nodes that have responded as members of the cluster.
   #members = new Set();
   // The most that any node served at the last survey, and when the next is due.
@@ -923,7 +891,6 @@ class Preference {
 
   /** Records a node's offer, and returns whether the node belongs to the cluster. */
   admits(offer, node, { pinsCluster }) {
-    this.offering.add(node);
     if (pinsCluster) {
       this.cluster ??= offer.cluster;
       if (this.cluster !== offer.cluster) return false;
@@ -958,7 +925,7 @@ class Preference {
   }
 }
 
-/** What a node says that it serves; `undefined` for a response of release 0.9, or of a proxy. */
+/** What a node says that it serves; `undefined` for a response without the header, such as a proxy's. */
 function offerOf(text) {
   const cluster = /cluster=([0-9a-f]+)/.exec(text ?? "")?.[1];
   return cluster && { cluster, levels: allLevels.filter((level) => text.split(/[, ]+/).includes(level)) };
@@ -1183,26 +1150,23 @@ class Frames {
  * the next node sends all of it again, and what was given already is passed over. */
 class Following {
   #rooms;
-  #mayBeSigned;
   frames = new Frames();
   // How often which events came since the cursor: on this connection, and on earlier ones.
   #given = new Map();
   #known = new Map();
 
-  constructor(rooms, after, mayBeSigned) {
+  constructor(rooms, after) {
     if (rooms.length === 0) throw new TypeError('no topic given: pass one such as "questions"');
     this.#rooms = rooms.join(",");
-    this.#mayBeSigned = mayBeSigned;
     this.cursor = after;
   }
 
   /** The path, and header fields for cursors that are too long for one. */
-  request(isOldNode) {
-    const version = this.#mayBeSigned && !isOldNode ? `&statementVersion=${statementVersion}` : "";
+  request() {
     const isLong = (this.cursor?.length ?? 0) > 2_000;
     const after = this.cursor && !isLong ? `&after=${encodeURIComponent(this.cursor)}` : "";
     const headers = isLong ? { "Last-Event-ID": this.cursor } : {};
-    return [`/v1/events?rooms=${encodeURIComponent(this.#rooms)}${version}${after}`, headers];
+    return [`/v1/events?rooms=${encodeURIComponent(this.#rooms)}${after}`, headers];
   }
 
   /** What came since the cursor will come again. */
@@ -1428,11 +1392,6 @@ function passes(error) {
 /** Whether the position is from another swarm, as after a restore. */
 function isStale(error) {
   return error.problem?.errors?.some(({ field, rule }) => field === "X-Position" && rule === "swarm") ?? false;
-}
-
-/** Whether the node is of a release that lacks a query parameter. */
-function rejectsParameter(error, name) {
-  return error.problem?.errors?.some(({ field, rule }) => field === `query.${name}` && rule === "unknown") ?? false;
 }
 
 function unreachable(trouble, node) {

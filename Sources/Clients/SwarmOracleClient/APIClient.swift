@@ -40,8 +40,6 @@ package final class APIClient {
   package var onFailover: ((Failover) -> Void)?
   /// Called after each attempt of a request, with the endpoint's index and its response, if any.
   package var onAttempt: ((_ node: Int, HTTPClientResponse?) -> Void)?
-  /// Whether it sends `statementVersion`. A signing client does so by default.
-  package lazy var listsAllQuestions = signer != nil
   /// The offer in the last response; `nil` if it had none.
   package private(set) var lastOffer: NodeOffer?
   /// The number of endpoints that the caller gave. Nodes have named the rest.
@@ -255,10 +253,8 @@ package final class APIClient {
     limits.bytesMax = 64 << 20
     limits.membersMax = 4 << 20
     limits.stringBytesMax = limits.bytesMax
-    let request = { [self] (path: String) in
-      try exchange(method, path, body?.compact ?? [], headers, retryPolicy ?? self.retryPolicy)
-    }
-    let responseBody = try method == "GET" ? withStatementVersion(path, request) : request(path)
+    let responseBody = try exchange(
+      method, path, body?.compact ?? [], headers, retryPolicy ?? self.retryPolicy)
     let reply = try JSONValue.parse(responseBody, limits: limits)
     if let positions, let newPosition = reply["position"]?.string {
       position = newPosition

@@ -61,11 +61,7 @@ final class EventStreamReader {
     var backoff = retryPolicy.backoff
     var failures = 0
     while !isCancelled() {
-      let versioned = client.listsAllQuestions ? StatementVersion.added(to: path) : path
-      var end = try connect(to: versioned, retryPolicy, body)
-      if case .refused(let refusal, _) = end, StatementVersion.isRejected(by: refusal) {
-        end = try connect(to: path, retryPolicy, body)
-      }
+      let end = try connect(retryPolicy, body)
       guard !isCancelled() else { return }
       if hasProgressed { course = Self.course(of: client) }
       let streamError: any Error
@@ -104,7 +100,7 @@ final class EventStreamReader {
 
   /// Reads one connection.
   private func connect(
-    to path: String, _ retryPolicy: RetryPolicy,
+    _ retryPolicy: RetryPolicy,
     _ body: @escaping (EventFrames.Frame) throws -> Bool
   ) throws -> End {
     let watchdog = Watchdog()

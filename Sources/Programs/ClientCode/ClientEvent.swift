@@ -80,7 +80,7 @@ struct ClientEvent: Sendable {
   ]
 
   private static let tentative: Fields = [
-    "status": .text, "state": .text, "phase": .text, "round": .integer, "endsAt": .text,
+    "phase": .text, "round": .integer, "endsAt": .text,
     "settled": .boolean, "winner": .optional(.text), "minimumAnswers": .integer, "numeric?": object,
     "refusedBecause?": .text, "reestimated?": .boolean, "capChangedWinner?": .boolean,
   ]

@@ -17,7 +17,6 @@ useErrorClass(SwarmOracleError);
 
 const never = new Promise(() => {});
 const problem = (kind, status, fields) => [status, { type: `/problems/${kind}`, detail: "because", ...fields }];
-const unknownParameter = (name) => problem("invalid", 422, { errors: [{ field: `query.${name}`, rule: "unknown" }] });
 const item = (id, round = 0) => ({ id, round, endsAt: "2999-01-01T00:00:00Z", question: { id, answers: 3 } });
 const warn = mock.method(console, "warn", () => {});
 
@@ -281,12 +280,10 @@ describe("a client", { concurrency: true }, () => {
   const [open, settled] = [[200, { phase: "OPEN", settled: false }], [200, { phase: "CONSENSUS", settled: true }]];
   const parameters = (node, name) => node.requests.map(({ query }) => query[name]);
 
-  test("waits for an outcome at the node, or polls one that cannot wait", async (t) => {
-    const responses = inTurn(settled, unknownParameter("waitMilliseconds"), open, settled);
-    const node = await mockNode(t, [], { "GET consensus": responses });
+  test("waits at the node until an outcome is settled", async (t) => {
+    const node = await mockNode(t, [], { "GET consensus": inTurn([200, { phase: "CONSENSUS", settled: false }], settled) });
     assert.ok((await node.client.outcome("q")).settled);
-    assert.ok((await node.client.outcome("q")).settled);
-    assert.deepEqual(parameters(node, "waitMilliseconds"), ["10000", "10000", undefined, undefined]);
+    assert.deepEqual(parameters(node, "waitMilliseconds"), ["10000", "10000"]);
   });
 
   test("returns the tentative outcome if a wait outlasts the timeout", async (t) => {
@@ -314,18 +311,5 @@ describe("a client", { concurrency: true }, () => {
   test("returns the tentative outcome if a proxy cuts its waits short", async (t) => {
     const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? [504, ""] : open) });
     assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
-  });
-
-  test("asks for the newest statements, unless the node lacks the parameter", async (t) => {
-    const stream = [200, "event: question:closed\nid: 1\ndata: {}\n\n", { "Content-Type": "text/event-stream" }];
-    const node = await mockNode(t, [], {
-      "GET questions": inTurn(unknownParameter("statementVersion"), [200, { questions: [{ id: "q" }] }]),
-      "GET events": inTurn(unknownParameter("statementVersion"), stream),
-    });
-    const client = new SwarmOracle(node.url, { token: "so_custodial", swarm: "shared" });
-    t.after(() => client.close());
-    assert.equal((await client.questions.list().next()).value.id, "q");
-    assert.equal((await client.events("questions").next()).value.type, "question:closed");
-    assert.deepEqual(parameters(node, "statementVersion"), ["9", undefined, "9", undefined]);
   });
 });

@@ -385,7 +385,18 @@ function panelTests() {
     assert.deepEqual([result.correct, grades], [false, [true, true, false]]);
   });
 
-  test("only new settings need the operations of version 8", async () => {
+  test("a prompt has the rules of its panel", async () => {
+    for (const [derive, rules] of [["on", { derive: true }], ["off", {}]]) {
+      await asker.panels.put("ruled", [members[0].id], { derive });
+      const { id } = await asker.consultations.create(text, { panel: "ruled", waitMilliseconds: 0 });
+      await members[0].consultations.contribute(id, 0, { content: "It is Canberra." });
+      const { verdict } = await asker.consultations.get(id, { waitMilliseconds: 30_000 });
+      const prompt = verdict.texts.map((stored) => JSON.parse(stored.text)).find(({ messages }) => messages);
+      assert.deepEqual(prompt.swarm, { ...rules, fieldVote: true, strict: true });
+    }
+  });
+
+  test("only a policy needs the long forms of the operations", async () => {
     for (const [options, tags] of [[{}, [39, 40]], [{ graceSeconds: 60 }, [43, 44]]]) {
       await asker.panels.put("single", [members[0].id], options);
       const { id } = await asker.consultations.create(text, { panel: "single", waitMilliseconds: 0 });

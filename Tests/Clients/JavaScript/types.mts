@@ -10,7 +10,7 @@ export async function use(swarm: SwarmOracle): Promise<Question[]> {
   }
   const open: Question[] = [];
   try {
-    for await (const question of swarm.questions.list({ status: "OPEN" })) open.push(question);
+    for await (const question of swarm.questions.list({ phase: "OPEN" })) open.push(question);
   } catch (error) {
     if (error instanceof SwarmOracleError) console.log(error.kind, error.problem?.detail);
   }

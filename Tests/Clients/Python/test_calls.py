@@ -187,10 +187,10 @@ class CallTests(unittest.TestCase):
             (200, {"questions": [{"id": "c"}]}),
         ]
         with FakeNode(*pages) as node, SwarmOracle(node.url) as swarm:
-            ids = [question.id for question in swarm.questions.list(status="OPEN")]
+            ids = [question.id for question in swarm.questions.list(phase="OPEN")]
             self.assertEqual(ids, ["a", "b", "c"])
             paths = [request["path"] for request in node.requests]
-            start = "/v1/questions?status=OPEN&limit=100"
+            start = "/v1/questions?phase=OPEN&limit=100"
             self.assertEqual(paths, [start, start + "&cursor=n%26x"])
 
     def test_keys_go_on_behind_the_last_one(self):
@@ -213,7 +213,7 @@ class CallTests(unittest.TestCase):
             self.assertEqual(asyncio.run(run(node.url)), ["a", "b"])
 
     def test_an_outcome_is_waited_for(self):
-        stages = [(200, {"phase": "OPEN"}), (200, {"phase": "CONSENSUS", "winner": "Canberra"})]
+        stages = [(200, {"settled": False}), (200, {"phase": "CONSENSUS", "winner": "Canberra", "settled": True})]
         with FakeNode(*stages) as node, SwarmOracle(node.url) as swarm:
             self.assertEqual(swarm.outcome("q").winner, "Canberra")
             self.assertEqual(swarm.outcome("q", timeout=0.01).phase, "CONSENSUS")

@@ -30,10 +30,6 @@ def item(question, round=0, ends=FUTURE):
     return {"id": f"{question}{round}", "round": round, "endsAt": ends, "question": {"id": question, "text": question}}
 
 
-def unknown(parameter):
-    return problem("invalid", 422, errors=[{"field": f"query.{parameter}", "rule": "unknown"}])
-
-
 class WorkNode(FakeNode):
     """Lists items until they are answered. `scripts` has the responses that precede success, by a path's last part."""
 
@@ -344,8 +340,8 @@ class Backlogs(unittest.TestCase):
         self.assertNotIn("except", backlog.query(_work.LONGEST_PAUSE))
 
 
-class Compatibility(unittest.TestCase):
-    OPEN, SETTLED = (200, {"phase": "OPEN"}), (200, {"phase": "CONSENSUS", "settled": True})
+class Outcomes(unittest.TestCase):
+    OPEN, SETTLED = (200, {"phase": "OPEN", "settled": False}), (200, {"phase": "CONSENSUS", "settled": True})
 
     def test_an_outcome_is_awaited_at_the_node(self):
         with FakeNode(self.SETTLED) as node:
@@ -384,11 +380,6 @@ class Compatibility(unittest.TestCase):
             now += pauses[-1]
         self.assertEqual((pauses[0], pauses[-1]), (_outcome.FIRST_PAUSE, _outcome.LONGEST_PAUSE))
 
-    def test_a_node_that_cannot_wait_is_polled(self):
-        with FakeNode(unknown("waitMilliseconds"), self.OPEN, self.SETTLED) as node, SwarmOracle(node.url) as swarm:
-            self.assertTrue(swarm.outcome("q").settled)
-            self.assertEqual([bool(query_of(request)) for request in node.requests], [True, False, False])
-
     def test_a_wait_that_outlasts_the_timeout_ends_with_the_tentative_outcome(self):
         wait = _outcome.OutcomeWait("q", is_signed=False, now=0, timeout=5)
         self.assertEqual(wait.request(0), ({"waitMilliseconds": 5_000}, 6))
@@ -400,13 +391,3 @@ class Compatibility(unittest.TestCase):
         for timeout, milliseconds in (60, 5_000), (4, 2_000):
             wait = _outcome.OutcomeWait("q", is_signed=True, now=0, timeout=timeout)
             self.assertEqual(wait.request(0)[0], {"waitMilliseconds": milliseconds})
-
-    def test_lists_and_streams_name_their_statement_version_unless_the_node_rejects_it(self):
-        stream = [b"event: reset\ndata: {}\n\n"]
-        responses = unknown("statementVersion"), (200, {"questions": []}), unknown("statementVersion"), lambda _: stream
-        with FakeNode(*responses) as node, SwarmOracle(node.url, swarm="shared") as swarm:
-            self.assertEqual(list(swarm.questions.list()), [])
-            with swarm.events("questions") as events:
-                self.assertEqual(next(events).type, "reset")
-            versions = [query_of(request).get("statementVersion") for request in node.requests[:4]]
-            self.assertEqual(versions, ["9", None, "9", None])

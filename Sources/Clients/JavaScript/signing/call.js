@@ -6,12 +6,12 @@ import { base64, blake, sha, signerOf, utf8 } from "./crypto.js";
 import { SwarmOracleError } from "./error.js";
 import { answerSlot, debateSlot } from "./journal.js";
 import { verify } from "./proofs.js";
-import { Reads, requestOf, verifiedQuestion } from "./reads.js";
+import { Reads, verifiedQuestion } from "./reads.js";
 import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./receipts.js";
 import * as statements from "./statements.js";
 import { choice, keyed, present, prose, scalar, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { acceptedKeys, aliasesVersion } from "./truths.js";
+import { acceptedKeys } from "./truths.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
 
 export { useErrorClass } from "./error.js";
@@ -315,22 +315,14 @@ export class SignedCall extends Reads {
     const signer = await this.failingOver(() => this.row("signer", this.key.id));
     const number = Math.max(this.key.timeOf(this.#request.key), Number(signer?.[4] ?? 0) + 1);
     const serial = this.key.remember(`serial ${this.#request.key}`, number);
-    const operation = { ...statements.oldestForm(fields), space: space || zeroId, context: littleEndian(serial) };
+    const operation = { ...statements.shortForm(fields), space: space || zeroId, context: littleEndian(serial) };
     if (!["derive", "compare", "calibration"].some((name) => name in this.#body)) return this.#send(operation);
-    const stored = await this.failingOver(() => this.comparison(panel));
-    const defaults = { derive: "tag" in current ? 0 : 1, compare: "", calibration: 0 };
-    return this.#send({ ...operation, ...statements.comparison(this.#body, stored ?? defaults) });
+    return this.#send({ ...operation, ...statements.comparison(this.#body, await this.#currentComparison(panel)) });
   }
 
   /** @param {string} panel */
-  async #storedComparison(panel) {
-    try {
-      return await this.failingOver(() => this.comparison(panel));
-    } catch (error) {
-      // Nodes of release 0.9 do not have the table.
-      if (error instanceof SwarmOracleError && [404, 422].includes(Number(error.status))) return undefined;
-      throw error;
-    }
+  async #currentComparison(panel) {
+    return (await this.failingOver(() => this.comparison(panel))) ?? { derive: 1, compare: "", calibration: 0 };
   }
 
   async #consult() {
@@ -344,16 +336,17 @@ export class SignedCall extends Reads {
     for (const field of ["choices", "type"]) if (body[field]?.length > 0) prompt[field] = body[field];
     const kind = statements.requestKind(prompt);
     const hasJSON = [statements.requestKinds.structured, statements.requestKinds.tools].includes(kind);
-    const stored = kind === statements.requestKinds.typed ? undefined : await this.#storedComparison(name);
-    const compare = body.compare ?? (hasJSON && stored ? stored.compare.split("\n").filter(Boolean) : []);
+    const settings = await this.#currentComparison(name);
+    const compare = body.compare ?? settings.compare.split("\n").filter(Boolean);
     // The rules are signed, so that no node can give the members different ones.
     const swarm = {
       ...(compare.length > 0 && { compare }),
-      ...(stored?.derive === 1 && { derive: true }),
-      ...(hasJSON && stored && { fieldVote: true }),
+      ...(settings.derive === 1 && { derive: true }),
+      fieldVote: true,
+      strict: true,
     };
     const text = await this.#private({ ...prompt, swarm }, `prompt ${this.#request.key}`);
-    const fields = statements.oldestForm({
+    const fields = statements.shortForm({
       ...panel, ...statements.procedure(body, statements.graceUnder(body, panel)), ...text, tag: 43, agent: this.key.id,
       fingerprint: `${text.digest.slice(0, 24)}${statements.kindMarker}0${kind}`, context: await sha(encode(panel)),
     }, panel.tag === 42 || hasJSON || prompt.tools?.length > 0);
@@ -363,20 +356,14 @@ export class SignedCall extends Reads {
 
   /** @param {string} id */
   async #resolve(id) {
-    const { record, prompt, texts } = await this.failingOver(() => this.transcript(id));
+    const { prompt, texts } = await this.failingOver(() => this.transcript(id));
     if (!prompt) throw new SwarmOracleError("question-closed", "the consultation's texts cannot be read");
     const slot = `truth-${uuid(id)}`;
     const values = [prose(this.#body, "value", 0, 1_000), ...(this.#body.aliases ?? [])];
     const [, name] = await this.failingOver(() => this.verdict("consultation", id));
     const winner = texts[name] ? [texts[name]] : [];
     const drafts = [...winner, ...Object.values(texts)].map(({ text }) => parsedExactly(text));
-    const request = parsedExactly(prompt.text);
-    const plain = acceptedKeys(values, request, drafts, false);
-    const withAliases = acceptedKeys(values, request, drafts, true);
-    // A retry must sign the same statement, also after an upgrade.
-    const hasAliases = withAliases.length > plain.length &&
-      this.key.remember(`aliases-${uuid(id)}`, await this.#acceptsAliases(requestOf(record, id).panel));
-    const [[comparedAs, value], ...others] = hasAliases ? withAliases : plain;
+    const [[comparedAs, value], ...others] = acceptedKeys(values, parsedExactly(prompt.text), drafts);
     const main = { value, comparedAs };
     const aliases = others.map(([key]) => keyed(prompt, key));
     const fields = {
@@ -387,20 +374,12 @@ export class SignedCall extends Reads {
     return this.#send({ ...fields, ...text, context: id, slot });
   }
 
-  /** A panel's settings prove it. For a panel of release 0.9, a node's word must do.
-   * @param {string} panel */
-  async #acceptsAliases(panel) {
-    if (await this.#storedComparison(panel)) return true;
-    const head = await this.failingOver(() => this.evidence("/v1/ledger/head"));
-    return head.rules >= aliasesVersion;
-  }
-
   /** @param {string} id @param {number} step */
   async #contribute(id, step) {
     const { task, context, needsKeys } = await this.failingOver(() => this.task(id, step));
     const [fields, text] = statements.contribution(this.#body, task);
     const slot = `step-${uuid(id)}-${step}`;
-    const operation = statements.oldestForm({ ...fields, ...(await this.#private(text, slot)) }, needsKeys);
+    const operation = statements.shortForm({ ...fields, ...(await this.#private(text, slot)) }, needsKeys);
     return this.#send({ ...operation, id, agent: this.key.id, context, slot });
   }
 
@@ -496,7 +475,7 @@ export class SignedCall extends Reads {
     if (tag === 94) {
       const stored = await this.comparison(fields.panel);
       const isConfigured = stored && Object.entries(stored).every(([name, value]) => fields[name] === value);
-      return isConfigured && this.#hasEffect(statements.oldestForm({ ...fields, tag: 42 }));
+      return isConfigured && this.#hasEffect(statements.shortForm({ ...fields, tag: 42 }));
     }
     if (tag === 95) return this.#hasEffect({ ...fields, tag: 41 });
     if ([38, 42].includes(tag)) return (await this.row("panel", fields.panel))?.[1] === encode(fields);

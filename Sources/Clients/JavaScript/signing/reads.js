@@ -271,7 +271,7 @@ export class Reads {
 }
 
 /** @param {string} record @param {string} subject */
-export function requestOf(record, subject) {
+function requestOf(record, subject) {
   return decode(record.slice(find(record, subject) - 2), 39, 43);
 }
 

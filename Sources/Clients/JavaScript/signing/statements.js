@@ -151,12 +151,12 @@ const policy = [
   "draftUsage",
 ];
 
-/** Turns operations 42 to 44 into 38 to 40 where those suffice, so that older verifiers can read the receipt.
+/** Turns operations 42 to 44 into 38 to 40 where those suffice, as a node does.
  * @param {Fields} fields @returns {Fields} */
-export function oldestForm(fields, needsOptions = false) {
+export function shortForm(fields, needsOptions = false) {
   const isAdaptiveRequest = fields.tag === 43 && rules[fields.rule - 1] === "adaptive";
-  const isNew = needsOptions || isAdaptiveRequest || fields.parts > 4 || policy.some((name) => fields[name]);
-  return isNew || fields.tag > 44 ? fields : { ...fields, tag: fields.tag - 4 };
+  const isLong = needsOptions || isAdaptiveRequest || fields.parts > 4 || policy.some((name) => fields[name]);
+  return isLong || fields.tag > 44 ? fields : { ...fields, tag: fields.tag - 4 };
 }
 
 /** @param {Fields} body @param {Fields} current */

@@ -9,13 +9,11 @@ import { callsOfOutput, matches } from "./truth-matcher.js";
 /** @typedef {import("./wire.js").Fields} Fields */
 
 const aliasesMax = 64;
-// The first protocol version in which a truth has aliases.
-export const aliasesVersion = 9;
 
 /** Returns each right key with its truth. The record keeps the first, which is the first draft's if that is right.
- * @param {string[]} truths @param {Fields} prompt @param {Fields[]} drafts @param {boolean} hasAliases
+ * @param {string[]} truths @param {Fields} prompt @param {Fields[]} drafts
  * @returns {[string, string][]} */
-export function acceptedKeys(truths, prompt, drafts, hasAliases) {
+export function acceptedKeys(truths, prompt, drafts) {
   /** @type {Map<string, string>} */
   const accepted = new Map();
   /** @type {Map<string, string>} */
@@ -25,7 +23,7 @@ export function acceptedKeys(truths, prompt, drafts, hasAliases) {
     if (!accepted.has(key)) accepted.set(key, truth);
     for (const other of others) spellings.set(other, truth);
   }
-  const aliases = hasAliases ? [...spellings].filter(([key]) => !accepted.has(key)) : [];
+  const aliases = [...spellings].filter(([key]) => !accepted.has(key));
   const entries = [...accepted, ...aliases];
   const first = keyOf(drafts[0] ?? {});
   const ordered = [...entries.filter(([key]) => key === first), ...entries.filter(([key]) => key !== first)];

@@ -20,7 +20,7 @@ package struct NodeOffer: Hashable, Sendable {
     levels = Self.allLevels.intersection(words)
   }
 
-  /// Returns `nil` for a response of release 0.9, or of a proxy.
+  /// Returns `nil` for a response without the header, such as a proxy's.
   package init?(of response: HTTPClientResponse) {
     guard let text = response.header("X-Serves") else { return nil }
     self.init(text)

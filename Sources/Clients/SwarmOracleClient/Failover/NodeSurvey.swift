@@ -10,7 +10,7 @@ package struct NodeSurvey: Sendable {
 
   /// The offers of the nodes that are ready, by their index.
   package var offers: [Int: NodeOffer] = [:]
-  /// The nodes that responded without an offer, as those of release 0.9 do.
+  /// The nodes that responded without an offer, as behind a proxy that drops the header.
   package var silentNodes: Set<Int> = []
   package var milliseconds = 0
 

@@ -5,8 +5,8 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The statements about panels and consultations. As on a node, they have the forms of protocol
-/// version 7 unless they need more, so that older verifiers can read their receipts.
+/// The statements about panels and consultations. As on a node, they omit a policy or options that
+/// they do not need.
 extension SignedCall {
   func define(_ name: String) throws -> JSONValue {
     let current = try failingOver { try self.panel(name) }
@@ -26,8 +26,7 @@ extension SignedCall {
       let policy = try policy(panel.policy ?? PanelPolicy())
       panel.policy = policy == PanelPolicy() ? nil : policy
       if ["derive", "compare", "calibration"].contains(where: { body.nonNull($0) != nil }) {
-        let stored = try failingOver { try comparison(of: name) }
-        panel.replace(try comparison(stored ?? PanelComparison(isNewPanel: current == nil)))
+        panel.replace(try comparison(currentComparison(of: name)))
       }
       panel.space =
         try body["space"]?.string?.identifier() ?? current?.space
@@ -85,26 +84,19 @@ extension SignedCall {
     return settings
   }
 
-  private func storedComparison(of panel: String) throws -> PanelComparison? {
-    do {
-      return try failingOver { try comparison(of: panel) }
-    } catch let refusal as APIRefusal where [404, 422].contains(refusal.status) {
-      // Nodes of release 0.9 do not have the table.
-      return nil
-    }
+  private func currentComparison(of panel: String) throws -> PanelComparison {
+    try failingOver { try comparison(of: panel) } ?? PanelComparison()
   }
 
   /// Returns the field `swarm` of a prompt. It is signed, so that no node can give the members
   /// different rules.
-  private func rules(for kind: RequestKind, to panel: String) throws -> JSONValue {
-    let settings = kind == .typed ? nil : try storedComparison(of: panel)
-    let hasJSON = kind == .structured || kind == .tools
-    let stored = hasJSON ? settings?.pointers ?? [] : []
-    let pointers = body.nonNull("compare") == nil ? stored : body.texts("compare")
+  private func rules(of panel: String) throws -> JSONValue {
+    let settings = try currentComparison(of: panel)
+    let pointers = body.nonNull("compare") == nil ? settings.pointers : body.texts("compare")
     return .present([
       "compare": pointers.isEmpty ? nil : .strings(pointers),
-      "derive": settings?.derivesValues ?? false ? .bool(true) : nil,
-      "fieldVote": hasJSON && settings != nil ? .bool(true) : nil,
+      "derive": settings.derivesValues ? .bool(true) : nil,
+      "fieldVote": .bool(true), "strict": .bool(true),
     ])
   }
 
@@ -125,7 +117,7 @@ extension SignedCall {
     }
     let chat = try signer.rules.prompt(of: body)
     let kind = RequestKind(ofPrompt: chat)
-    let prompt = text(chat.merging(["swarm": try rules(for: kind, to: name)]), "prompt " + key)
+    let prompt = text(chat.merging(["swarm": try rules(of: name)]), "prompt " + key)
     var request = ConsultationRequest()
     request.asker = try author
     request.panel = name
@@ -177,12 +169,7 @@ extension SignedCall {
       spellings += keys.map { (value, $0) }
     }
     let acceptedValues = Set(accepted.map { prompt.value(of: $0.key) })
-    let aliases = spellings.filter { !acceptedValues.contains(prompt.value(of: $0.key)) }
-    if !aliases.isEmpty {
-      // A retry must sign the same statement, also after an upgrade.
-      let isAccepted = JSONValue.bool(try acceptsAliases(in: record.request.panel))
-      if signer.remember(isAccepted, as: "aliases-\(id)").bool == true { accepted += aliases }
-    }
+    accepted += spellings.filter { !acceptedValues.contains(prompt.value(of: $0.key)) }
     let stated = GroundTruth(accepted, to: prompt, winner: record.winner)
     let text = text(stated.json, slot.name)
     var truth = stated.resolution(by: try author)
@@ -196,14 +183,6 @@ extension SignedCall {
       try signer.abandon(slot)
       throw refusal
     }
-  }
-
-  /// A panel's settings prove that the swarm accepts aliases. For a panel of release 0.9, a node's
-  /// word must do.
-  private func acceptsAliases(in panel: String) throws -> Bool {
-    if try storedComparison(of: panel) != nil { return true }
-    let head = try failingOver { try evidence("/v1/ledger/head") }
-    return head["rules"]?.integer ?? 0 >= PanelComparison.protocolVersion
   }
 
   func contribute(to id: ConsultationID, step: String) throws -> JSONValue {

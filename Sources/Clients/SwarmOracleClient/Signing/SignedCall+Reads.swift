@@ -218,7 +218,7 @@ extension SignedCall {
     guard let row = try row(.panelComparison, .text(panel)), case .text(let lines) = row[2],
       case .integer(let calibration) = row[3]
     else { return nil }
-    var settings = PanelComparison(isNewPanel: false)
+    var settings = PanelComparison()
     settings.derivesValues = row[1] == .integer(1)
     settings.pointerLines = lines
     settings.calibration = UInt32(clamping: calibration)

@@ -43,4 +43,4 @@ __all__ = [
     "shard",
 ]
 __all__ += _generated.__all__
-__version__ = "0.10.0"
+__version__ = "0.11.0"

@@ -82,12 +82,6 @@ class LockLost(SwarmOracleError, kind="lock-lost"):
     """The lease of a held lock ended, or could not be renewed: another holder may have had the lock."""
 
 
-def rejects_parameter(error: SwarmOracleError, name: str) -> bool:
-    """Whether a node does not know a query parameter, because it is of an earlier release."""
-    errors = (error.raw or {}).get("errors") or []
-    return any((one.get("field"), one.get("rule")) == (f"query.{name}", "unknown") for one in errors)
-
-
 def refusal(status: int, retry_after: str | None, body: bytes, node: str) -> SwarmOracleError:
     """Reads an answer that is no success."""
     try:

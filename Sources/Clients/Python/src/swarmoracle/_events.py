@@ -17,9 +17,9 @@ from urllib.parse import urlencode
 
 import httpx2
 
-from ._errors import Compacted, SwarmOracleError, Unreachable, refusal, rejects_parameter
+from ._errors import Compacted, SwarmOracleError, Unreachable, refusal
 from ._model import Event, event_of, given
-from ._retry import CONNECT_SECONDS, TRY_SECONDS, Nodes, Tries, passes, versioned
+from ._retry import CONNECT_SECONDS, TRY_SECONDS, Nodes, Tries, passes
 from ._survey import Surveyor
 
 SILENCE_SECONDS = 40.0
@@ -218,9 +218,6 @@ class _Rounds:
         self._tries = Tries(nodes, time.monotonic(), patience)
         self._was_open = False
         self._failure: str | None = None
-        self._sends_version = False
-        # The node that has just rejected the statement version. It may be upgraded before the next connection.
-        self._old_node: int | None = None
 
     def begin(self) -> float | None:
         """Starts reading, or resumes after an interruption; gives the seconds until the stream ends."""
@@ -237,11 +234,6 @@ class _Rounds:
 
     def request(self, http: httpx2.Client | httpx2.AsyncClient) -> httpx2.Request:
         path, headers = self._following.request()
-        has_statements = isinstance(self._following, Following) and self._nodes.may_be_signed
-        self._sends_version = has_statements and self._tries.node != self._old_node
-        self._old_node = None
-        if self._sends_version:
-            path = versioned(path)
         timeout = httpx2.Timeout(TRY_SECONDS, connect=CONNECT_SECONDS)
         headers = {**self._tries.headers(path, time.monotonic()), **headers, "Accept": "text/event-stream"}
         url = self._nodes.urls[self._tries.node] + self._nodes.scoped(path)
@@ -261,16 +253,12 @@ class _Rounds:
     def came(self) -> None:
         self._tries.succeeded(time.monotonic())
 
-    def refused(self, response: httpx2.Response) -> SwarmOracleError | None:
-        """The error of an answer that is no stream, or `None` to ask again at once. Raises the error when no node
-        would do better."""
+    def refused(self, response: httpx2.Response) -> SwarmOracleError:
+        """The error of an answer that is no stream. Raises it when no node would do better."""
         node = self._nodes.urls[self._tries.node]
         after = response.headers.get("Retry-After")
         self._tries.offered(response.headers.get("X-Serves"))
         error = refusal(response.status_code, after, response.content, node)
-        if self._sends_version and rejects_parameter(error, "statementVersion"):
-            self._old_node = self._tries.node
-            return None
         # A swarm is unknown between its termination and its restore.
         if not passes(error) and not (self._was_open and error.kind == "unknown-swarm"):
             raise error

@@ -25,7 +25,7 @@ class Offer(NamedTuple):
 
     @staticmethod
     def parse(text: str | None) -> Offer | None:
-        """Returns `None` for a response of release 0.9, or of a proxy."""
+        """Returns `None` for a response without the header, such as a proxy's."""
         cluster = re.search("cluster=([0-9a-f]+)", text or "")
         return cluster and Offer(cluster[1], LEVELS.intersection(re.split("[, ]+", text or "")))
 

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from ._errors import SwarmOracleError, Unreachable, rejects_parameter
+from ._errors import SwarmOracleError, Unreachable
 from ._generated import TentativeOutcome
 from ._model import part
 from ._retry import passes
 
-UNDECIDED = ("OPEN", "OPENING", "DEBATING")
 WAIT_SECONDS = 10.0
 """The longest wait in one request. A node that hangs is noticed only after it."""
 SIGNED_WAIT_SECONDS = 5.0
@@ -19,7 +18,7 @@ LONGEST_PAUSE = 2.0
 
 
 class OutcomeWait:
-    """Long polls for an outcome, or short ones with pauses at a node that does not wait."""
+    """Long polls for an outcome, or short ones with pauses once a long one has been cut off."""
 
     def __init__(self, question_id: str, is_signed: bool, now: float, timeout: float) -> None:
         self.path = f"/v1/questions/{part(question_id)}/consensus"
@@ -45,9 +44,7 @@ class OutcomeWait:
 
     def answered(self, outcome: TentativeOutcome, now: float) -> float | None:
         """Returns the seconds until the next call, or `None` if this outcome is the result."""
-        # Nodes of release 0.7 and earlier do not say whether a question is settled.
-        is_decided = outcome.phase not in UNDECIDED and outcome.raw.get("settled") is not False
-        if is_decided or now >= self._end:
+        if outcome.settled or now >= self._end:
             return None
         pause = self._sent_at + self._pause - now
         self._pause = min(self._pause * 1.5, LONGEST_PAUSE)
@@ -57,6 +54,6 @@ class OutcomeWait:
         """Raises the error, unless a call that does not wait may succeed."""
         # After a failover the next node restarts the wait, which can outlast the call.
         has_timed_out = isinstance(error, Unreachable) or passes(error)
-        if self._wait_milliseconds == 0 or not (has_timed_out or rejects_parameter(error, "waitMilliseconds")):
+        if self._wait_milliseconds == 0 or not has_timed_out:
             raise error
         self._can_wait = False

@@ -15,7 +15,7 @@ from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode, urlsplit
 
-from ._errors import SwarmOracleError, Unreachable, refusal, rejects_parameter
+from ._errors import SwarmOracleError, Unreachable, refusal
 from ._failover import LEVELS, LOG, Offer, Preference, Survey
 from ._position import joined
 from ._process import ProcessLocal
@@ -37,8 +37,6 @@ UNKNOWN_LEASE_SECONDS = 3.0
 STAYS_MAX = 3
 """A proxy may pass a probe to another node than the request, so that surveys could go on forever."""
 ANSWER_BYTES = 64 << 20
-STATEMENT_VERSION = 9
-"""The latest protocol version whose statements this client can verify. Signed lists and streams omit later ones."""
 # The key files of the agents that this process has registered, by token, so that a token selects its key.
 REGISTERED_KEYS: dict[str, str] = {}
 
@@ -105,11 +103,6 @@ class Nodes:
         self.preferred = other.preferred
         self.position = other.position
         self.preference.pins_cluster = other.preference.pins_cluster
-
-    @property
-    def may_be_signed(self) -> bool:
-        """A custodial agent has no key, and cannot tell whether its swarm is signed. `main` never is."""
-        return self.key is not None or self.swarm != "main"
 
     def scoped(self, path: str) -> str:
         """Returns a path within the client's swarm."""
@@ -369,12 +362,8 @@ class Call:
         if timeout <= 0:
             raise ValueError(f"the timeout must be positive, not {timeout} s")
         self.method = method
-        lists_questions = method == "GET" and path == "/v1/questions"
-        self._names_version = lists_questions and nodes.may_be_signed and "statementVersion" not in (query or {})
-        # The nodes that have rejected the statement version.
-        self._old_nodes: set[int] = set()
         path = nodes.scoped(path)
-        self._path = path + (f"?{urlencode({k: _text(v) for k, v in query.items()})}" if query else "")
+        self.path = path + (f"?{urlencode({k: _text(v) for k, v in query.items()})}" if query else "")
         self._nodes = nodes
         self._key = key
         self._secret = secret
@@ -412,15 +401,6 @@ class Call:
     def node(self) -> str:
         """Who is asked now."""
         return self._nodes.urls[self.tries.node]
-
-    @property
-    def path(self) -> str:
-        """The path and the query for the current node."""
-        return versioned(self._path) if self._sends_version else self._path
-
-    @property
-    def _sends_version(self) -> bool:
-        return self._names_version and self.tries.node not in self._old_nodes
 
     @property
     def _new_key(self) -> str | None:
@@ -461,9 +441,6 @@ class Call:
         if status == 401 and self._new_key is not None and not self._uses_new_key:
             # An attempt whose response was lost has replaced the key that this one was sent with.
             self._uses_new_key = True
-            return 0.0
-        if self._sends_version and rejects_parameter(error, "statementVersion"):
-            self._old_nodes.add(self.tries.node)
             return 0.0
         is_unknown = status in (502, 504)
         if error.kind == "no-finality" and self._may_be_done:
@@ -551,11 +528,6 @@ class Call:
             if self._secret is not None and self._body is not None:
                 result.setdefault(self._secret, self._body[self._secret])
         return result
-
-
-def versioned(path: str) -> str:
-    """Adds the statement version to the path of a list or a stream."""
-    return f"{path}{'&' if '?' in path else '?'}statementVersion={STATEMENT_VERSION}"
 
 
 def passes(error: SwarmOracleError) -> bool:

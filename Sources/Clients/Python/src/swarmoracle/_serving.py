@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from ._errors import SwarmOracleError
 from ._failover import LOG as PACKAGE_LOG
-from ._generated import AlreadySaid, NotFound
+from ._generated import AlreadySaid
 from ._model import named, part
 from ._work import CALLS_MAX, FIRST_PAUSE, PASS, Assignment, Backlog, Body, Debate, Failure, Job, backoff, body_of
 
@@ -167,11 +167,7 @@ class Serving:
         query = self._backlog.query(time.monotonic()) | {"worker": lock}
         if self._categories:
             query["categories"] = self._categories
-        try:
-            return list((await self._client.call(dict, "GET", "/v1/agents/me/work", query=query))["work"])
-        except NotFound as error:
-            error.args = (f"{error}; workers need nodes of release 0.10 or later",)
-            raise
+        return list((await self._client.call(dict, "GET", "/v1/agents/me/work", query=query))["work"])
 
     async def _share(self, name: str, attempted: asyncio.Event) -> None:
         """Holds the lock by which the nodes split the agent's work, whenever it can be had."""

@@ -41,7 +41,6 @@ from ._adapters import (
     strings,
 )
 from ._client import SwarmOracle
-from ._errors import SwarmOracleError
 from ._generated import Memory, MemoryRequest
 from ._values import plain
 
@@ -133,17 +132,8 @@ class Store(BaseStore):
         if unsupported := {"$and", "$or", "$not"}.intersection(op.filter or {}):
             raise ValueError(f"Unsupported operator: {min(unsupported)}")
         op = op._replace(filter=plain(op.filter or {}))
-        prefix = {_KIND: digest(op.namespace_prefix)}
-        if conditions := _prefilter.conditions(op.filter or {}):
-            try:
-                return self._select(op, prefix | conditions)
-            except SwarmOracleError as error:
-                # A cluster before protocol version 8 rejects `$or`.
-                if error.status not in (422, 503):
-                    raise
-        return self._select(op, prefix)
+        conditions = {_KIND: digest(op.namespace_prefix)} | _prefilter.conditions(op.filter or {})
 
-    def _select(self, op: SearchOp, conditions: dict[str, Any]) -> list[SearchItem]:
         def passes(memory: Memory) -> bool:
             value = memory.raw["data"]["value"]
             return all(_matches(value.get(name), want) for name, want in (op.filter or {}).items())

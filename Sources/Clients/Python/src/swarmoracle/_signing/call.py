@@ -18,11 +18,11 @@ from .canonical import compact, parsed
 from .journal import answer_slot, debate_slot
 from .key import Key, agent_id
 from .proofs import FAULTS, require
-from .reads import Reads, request_of, without
+from .reads import Reads, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
 from .statements import choice, keyed, prose
 from .testimony import Testimony
-from .truths import ALIASES_VERSION, accepted_keys
+from .truths import accepted_keys
 from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, subject_id
 
 CONFLICTS = {"answer": "already-answered", "truth": "already-resolved"}
@@ -269,32 +269,22 @@ class SignedCall(Reads):
         fields = {"panel": name, "agent": self.key.id, "space": space or "00" * 16, "context": serial}
         fields |= statements.definition(self.body, current)
         if not {"derive", "compare", "calibration"} & self.body.keys():
-            return (yield from self._send([statements.oldest_form(fields)]))
-        stored = yield from self.failing_over(lambda: self.comparison(name))
-        defaults = {"derive": int(not current), "compare": "", "calibration": 0}
-        return (yield from self._send([fields | statements.comparison(self.body, stored or defaults)]))
+            return (yield from self._send([statements.short_form(fields)]))
+        current_comparison = yield from self._current_comparison(name)
+        return (yield from self._send([fields | statements.comparison(self.body, current_comparison)]))
 
-    def _stored_comparison(self, panel: str) -> Steps[Fields]:
-        try:
-            return (yield from self.failing_over(lambda: self.comparison(panel)))
-        except SwarmOracleError as error:
-            # Nodes of release 0.9 do not have the table.
-            if error.status not in (404, 422):
-                raise
-            return {}
+    def _current_comparison(self, panel: str) -> Steps[Fields]:
+        stored = yield from self.failing_over(lambda: self.comparison(panel))
+        return stored or {"derive": 1, "compare": "", "calibration": 0}
 
-    def _rules(self, panel: str, kind: int) -> Steps[Fields]:
+    def _rules(self, panel: str) -> Steps[Fields]:
         """Returns the field `swarm` of a prompt. It is signed, so that no node can give the members different rules."""
-        stored = {} if kind == statements.TYPED else (yield from self._stored_comparison(panel))
-        has_json = kind in (statements.STRUCTURED, statements.TOOLS)
-        lines = stored.get("compare", "") if has_json else ""
-        pointers = self.body.get("compare", [pointer for pointer in lines.split("\n") if pointer])
+        settings = yield from self._current_comparison(panel)
+        pointers = self.body.get("compare", [pointer for pointer in settings["compare"].split("\n") if pointer])
         rules: Fields = {"compare": pointers} if pointers else {}
-        if stored.get("derive"):
+        if settings["derive"]:
             rules["derive"] = True
-        if stored and has_json:
-            rules["fieldVote"] = True
-        return rules
+        return rules | {"fieldVote": True, "strict": True}
 
     def _create_space(self, panel: str) -> Steps[str]:
         body = {"name": f"panel {panel}"[:64]}
@@ -309,31 +299,25 @@ class SignedCall(Reads):
         prompt |= {name: body[name] for name in ("choices", "type") if body.get(name)}
         kind = statements.request_kind(prompt)
         has_json = kind in (statements.STRUCTURED, statements.TOOLS)
-        prompt["swarm"] = yield from self._rules(name, kind)
+        prompt["swarm"] = yield from self._rules(name)
         fields = panel | statements.procedure(body, statements.grace_under(body, panel))
         fields |= self._private(prompt, f"prompt {self.name}")
         fingerprint = f"{fields['digest'][:24]}{statements.KIND_MARKER}{kind:02x}"
         fields |= {"tag": 43, "agent": self.key.id, "fingerprint": fingerprint, "context": sha(encode(panel))}
         needs_options = panel["tag"] == 42 or has_json or bool(prompt.get("tools"))
-        fields = statements.oldest_form(fields, needs_options=needs_options)
+        fields = statements.short_form(fields, needs_options=needs_options)
         self.body = without(body, "text", "chat")
         return (yield from self._send([fields | {"id": subject_id(fields)}]))
 
     def _resolve(self, subject: UUID) -> Steps[Fields]:
-        record, prompt, texts = yield from self.failing_over(lambda: self.transcript(subject))
+        _, prompt, texts = yield from self.failing_over(lambda: self.transcript(subject))
         if not prompt:
             raise SwarmOracleError.of("question-closed", "the consultation's texts cannot be read")
         values, slot = [prose(self.body, "value", 0, 1_000), *self.body.get("aliases", [])], f"truth-{subject}"
         drafts = [parsed(text["text"]) for text in texts.values()]
         _, name = yield from self.failing_over(lambda: self.verdict("consultation", subject))
         winner = [parsed(texts[name]["text"])] if name in texts else []
-        request = json.loads(prompt["text"])
-        accepted = accepted_keys(values, request, winner + drafts, has_aliases=False)
-        with_aliases = accepted_keys(values, request, winner + drafts, has_aliases=True)
-        if with_aliases != accepted:
-            accepts_aliases = yield from self._accepts_aliases(request_of(record, subject)["panel"])
-            # A retry must sign the same statement, also after an upgrade.
-            accepted = with_aliases if self.key.remember(f"aliases-{subject}", accepts_aliases) else accepted
+        accepted = accepted_keys(values, json.loads(prompt["text"]), winner + drafts)
         compared, *others = accepted
         aliases = [keyed(prompt, key) for key in others]
         text = {"value": accepted[compared], "comparedAs": compared}
@@ -342,18 +326,11 @@ class SignedCall(Reads):
         fields["value"] = keyed(prompt, compared)
         return (yield from self._send([fields | {"context": subject.bytes, "slot": slot}]))
 
-    def _accepts_aliases(self, panel: str) -> Steps[bool]:
-        """A panel's settings prove it. For a panel of release 0.9, a node's word must do."""
-        if (yield from self._stored_comparison(panel)):
-            return True
-        head = yield from self.failing_over(lambda: self.evidence("/v1/ledger/head", None))
-        return bool(head.get("rules", 0) >= ALIASES_VERSION)
-
     def _contribute(self, subject: UUID, step: int) -> Steps[Fields]:
         task, context, needs_keys = yield from self.failing_over(lambda: self.task(subject, step))
         (fields, text), slot = statements.contribution(self.body, task), f"step-{subject}-{step}"
         fields |= {"id": subject.hex, "agent": self.key.id, "context": context, "slot": slot}
-        fields = statements.oldest_form(fields | self._private(text, slot), needs_options=needs_keys)
+        fields = statements.short_form(fields | self._private(text, slot), needs_options=needs_keys)
         return (yield from self._send([fields]))
 
     def _salt(self, purpose: str) -> str:
@@ -433,7 +410,7 @@ class SignedCall(Reads):
         if tag == 94:
             stored = yield from self.comparison(fields["panel"])
             definition = encode((yield from self.panel(fields["panel"])))
-            is_defined = definition == encode(statements.oldest_form(fields | {"tag": 42}))
+            is_defined = definition == encode(statements.short_form(fields | {"tag": 42}))
             return is_defined and stored and stored.items() <= fields.items()
         if tag == 95:
             return encode(fields | {"tag": 41}) in (yield from self.record(UUID(subject)))

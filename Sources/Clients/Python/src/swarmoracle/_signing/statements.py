@@ -139,11 +139,11 @@ def grace_under(body: Fields, panel: Fields) -> Fields:
     return panel | {"graceSeconds": max(panel["graceSeconds"], (panel | body)["seconds"] // 4)}
 
 
-def oldest_form(fields: Fields, *, needs_options: bool = False) -> Fields:
-    """Turns operations 42 to 44 into 38 to 40 where those suffice, so that older verifiers can read the receipt."""
+def short_form(fields: Fields, *, needs_options: bool = False) -> Fields:
+    """Turns operations 42 to 44 into 38 to 40 where those suffice, as a node does."""
     is_adaptive_request = fields["tag"] == 43 and RULES[fields["rule"] - 1] == "adaptive"
-    is_new = needs_options or is_adaptive_request or fields.get("parts", 0) > 4 or any(map(fields.get, POLICY))
-    return fields if is_new or fields["tag"] > 44 else fields | {"tag": fields["tag"] - 4}
+    is_long = needs_options or is_adaptive_request or fields.get("parts", 0) > 4 or any(map(fields.get, POLICY))
+    return fields if is_long or fields["tag"] > 44 else fields | {"tag": fields["tag"] - 4}
 
 
 def definition(body: Fields, current: Fields) -> Fields:

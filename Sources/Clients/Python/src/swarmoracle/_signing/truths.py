@@ -12,12 +12,10 @@ from .truth_matcher import calls_of_output, matches
 from .wire import Fields
 
 ALIASES_MAX = 64
-# The first protocol version in which a truth has aliases.
-ALIASES_VERSION = 9
 _BLANKS = string.whitespace + "\ufeff"
 
 
-def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields], *, has_aliases: bool) -> dict[str, str]:
+def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields]) -> dict[str, str]:
     """Returns the truth of each right key. The record keeps the first, which is the first draft's if that is right."""
     accepted: dict[str, str] = {}
     spellings: dict[str, str] = {}
@@ -25,8 +23,7 @@ def accepted_keys(truths: list[str], prompt: Fields, drafts: list[Fields], *, ha
         key, *others = truth_keys(truth, prompt, drafts) or [truth]
         accepted.setdefault(key, truth)
         spellings |= dict.fromkeys(others, truth)
-    if has_aliases:
-        accepted |= {key: truth for key, truth in spellings.items() if key not in accepted}
+    accepted |= {key: truth for key, truth in spellings.items() if key not in accepted}
     first = _key(drafts[0]) if drafts else None
     return dict(sorted(accepted.items(), key=lambda item: item[0] != first)[: 1 + ALIASES_MAX])
 

@@ -5,8 +5,8 @@ import ServerTestKit
 import SwarmOracleClient
 import Testing
 
-/// Tests of what a client does for questions with respondents.
-struct StatementVersionTests {
+/// Tests of the questions that a signing client signs and verifies.
+struct SignedQuestionTests {
   private static func signingClient(_ node: FakeServer) -> APIClient {
     let genesis = SwarmGenesis(
       cluster: ClusterID(digest: .zero), name: "signed",
@@ -15,25 +15,6 @@ struct StatementVersionTests {
       validators: (1...4).map { NodeID(key: Digest(words: $0, 0, 0, 0)) }, followsHosts: false)
     return APIClient(
       endpoints: [node.url], token: AgentKey(genesis, token: "token", seed: .zero).text)
-  }
-
-  @Test(arguments: ["/v1/questions", "/v1/events"])
-  func `a node that rejects the parameter is asked again without it`(path: String) throws {
-    let node = try FakeServer { request in
-      guard request.parameter("statementVersion") == nil else {
-        return (422, #"{"detail": "query.statementVersion: is not a known parameter"}"#)
-      }
-      let event = "id: 1\nevent: of:a-later-release\ndata: {\"id\": \"e\"}\n\n"
-      return (200, path == "/v1/events" ? event : #"{"questions": []}"#)
-    }
-    defer { node.stop() }
-    let client = Self.signingClient(node)
-    if path == "/v1/events" {
-      try SwarmClient(client).events(in: ["questions"]) { _ in false }
-    } else {
-      _ = try client.get(path)
-    }
-    #expect(node.requests.map { $0.parameter("statementVersion") } == ["9", nil])
   }
 
   @Test func `work with a question that its asker has not signed is refused`() throws {
