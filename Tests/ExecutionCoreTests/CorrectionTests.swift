@@ -94,12 +94,12 @@ struct CorrectionTests {
   @Test func `long texts and many choices need protocol version 9`() {
     var posting = QuestionPosting(terms: QuestionTerms(SignedSwarm.form, policy: QuestionPolicy()))
     posting.text = String(repeating: "語", count: 2_000)
-    #expect(posting.protocolVersion == 8)
+    #expect(SwarmOperation.ask(posting).protocolVersion == 8)
     posting.text += "?"
-    #expect(posting.protocolVersion == 9)
+    #expect(SwarmOperation.ask(posting).protocolVersion == 9)
     posting.text = ""
     posting.choices = (0...64).map { "\($0)" }
-    #expect(posting.protocolVersion == 9)
+    #expect(SwarmOperation.ask(posting).protocolVersion == 9)
     var answer = AnswerPosting(form: SignedSwarm.form)
     answer.reasoning = String(repeating: "a", count: 2_001)
     #expect(SwarmOperation.answer(answer).protocolVersion == 9)

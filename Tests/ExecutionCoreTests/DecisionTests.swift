@@ -16,7 +16,7 @@ import Testing
 
   /// Agent 9 asks and resolves; agents 1 to 5 answer.
   init() throws {
-    history = try History(version: QuestionPolicy.protocolVersion)
+    history = try History(version: 7)
     let agents = (UInt64(1)...5).map { Make.register($0) }
     _ = try history.run(at: 2_000, [Make.register(9, .all)] + agents)
   }

@@ -10,7 +10,7 @@ import Testing
   private static let form = AnswerFormat(.short)
 
   /// Returns a history with agents at the nodes in `owners`, and one agent that asks and resolves.
-  private func makeHistory(owners: [Int], version: UInt16 = AnswerFormat.protocolVersion) throws
+  private func makeHistory(owners: [Int], version: UInt16 = 4) throws
     -> History
   {
     var history = try History(version: version)
@@ -135,7 +135,7 @@ import Testing
 
   @Test func `a term outlasts a backlog that may name its delegates`() throws {
     var history = try makeHistory(
-      owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: Tick.protocolVersion)
+      owners: [0, 0, 1, 1, 2, 2, 3, 3, 0, 1], version: 8)
     try verify(0..<50, in: &history, by: 1...10) { $0 % $1 != 1 }
     let first = delegates(of: history)
     for _ in 0..<3 { try advanceTerm(&history) }
@@ -168,7 +168,7 @@ import Testing
 
   @Test func `protocol version 8 keeps erased delegates`() throws {
     var history = try makeHistory(
-      owners: [0, 0, 1, 1, 2, 2, 3, 3], version: RetentionOperation.purgeVersion)
+      owners: [0, 0, 1, 1, 2, 2, 3, 3], version: 8)
     try verify(0..<50, in: &history, by: 1...8) { _, _ in true }
     let elected = delegates(of: history)
     try history.erase(agents: elected[0].low)

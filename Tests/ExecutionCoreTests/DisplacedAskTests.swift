@@ -12,7 +12,7 @@ struct DisplacedAskTests {
 
   /// Returns a history in which two answers follow the first copy's deadline, and ground truth
   /// grades them.
-  private func retried(version: UInt16 = DisplacedAsk.protocolVersion) throws -> History {
+  private func retried(version: UInt16 = 9) throws -> History {
     var history = try History(version: version)
     _ = try history.run(at: 1_500, (1...3).map { Make.register($0, .all) })
     _ = try history.run(at: 4_000, [Make.ask(1, deadline: 7_000, form: Self.form)])
@@ -76,7 +76,7 @@ struct DisplacedAskTests {
   }
 
   @Test func `earlier protocol versions keep the smaller stamp`() throws {
-    let history = try retried(version: DisplacedAsk.protocolVersion - 1)
+    let history = try retried(version: 8)
     #expect(history.rows(of: DisplacedAsk.schema).isEmpty)
     #expect(try joined(history).question(Make.question(1))?.deadlineMilliseconds == 5_000)
   }
@@ -93,13 +93,13 @@ struct DisplacedAskTests {
   func `a copy that was refused before an upgrade is replaced on a proposal`(isUnloaded: Bool)
     throws
   {
-    var history = try retried(version: DisplacedAsk.protocolVersion - 1)
+    var history = try retried(version: 8)
     let proposal = SwarmOperation.retention(.reinstate(Make.question(1)))
     #expect(try history.run(at: 9_500, [proposal]) == [.invalid])
     // The live tables prefer the accepted copy of the second question.
     let second = Make.ask(2, deadline: 60_000, form: Self.form)
     #expect(try history.run(at: 9_600, [second, second]) == [.accepted, .exists])
-    let approval = ProtocolVersionTests.approval(to: DisplacedAsk.protocolVersion)
+    let approval = ProtocolVersionTests.approval(to: 9)
     _ = try history.run(history.block(at: 10_000, transactions: [approval]))
     _ = try history.run(history.block(at: 11_000, endsEpoch: true))
     #expect(try unlisted(in: history) == [Make.question(1)])
@@ -119,7 +119,7 @@ struct DisplacedAskTests {
   }
 
   @Test func `a copy that is refused before the accepted one is replaced too`() throws {
-    var history = try History(version: DisplacedAsk.protocolVersion)
+    var history = try History(version: 9)
     let first = Make.ask(1, deadline: 5_000, form: Self.form)
     #expect(try history.run(at: 2_000, lane: 1, [first]) == [.unknownAgent])
     #expect(try joined(history).rowsDigest == replayed(history).rowsDigest)

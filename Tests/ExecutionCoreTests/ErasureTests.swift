@@ -68,7 +68,7 @@ struct ErasureTests {
   }
 
   @Test func `protocol version 8 erases nothing that the ledger lacks`() throws {
-    var history = try History(version: RetentionOperation.purgeVersion)
+    var history = try History(version: 8)
     let lost: [RetentionOperation] = [.erase(Make.question(1)), .eraseLostAgent(Make.agent(1))]
     #expect(try history.run(at: 2_000, lost.map { .retention($0) }) == [.notAllowed, .invalid])
   }

@@ -39,7 +39,8 @@ import Testing
     let chain = ChainID(cluster: ForkTests.cluster, swarm: History.swarm)
     var changes = LedgerChanges()
     var ledger = Ledger(
-      chain: chain, epoch: 0, validators: History.validators, timestamp: 1_000, into: &changes)
+      chain: chain, epoch: 0, validators: History.validators, timestamp: 1_000,
+      protocolVersion: ProtocolVersion.latest, into: &changes)
     let equivocator = History.keys[2]
     let nonValidator = SigningKey(seed: Digest(words: 9, 9, 9, 9))
     let proof = try ForkTests.fork(equivocator)

@@ -17,14 +17,15 @@ struct GuessTests {
   /// Returns the phase, the stored outcome, and the answer that it shows.
   private func decide(
     _ text: String, _ values: [String], as kind: AnswerFormat.Kind = .short, isStrict: Bool = true,
-    rounds: UInt8 = 0
+    rounds: UInt8 = 0, version: UInt16 = ProtocolVersion.latest, upgradesWhileOpen: Bool = false
   ) throws -> (phase: QuestionPhase?, outcome: OutcomeSummary, shown: String?) {
-    var swarm = try SignedSwarm()
+    var swarm = try SignedSwarm(version: version)
     let question = try swarm.ask(
       rounds: rounds, policy: Self.policy(isStrict: isStrict), text: text, kind: kind)
     for (agent, value) in values.enumerated() {
       try swarm.accept(.answer(swarm.answer(question, by: agent, value)))
     }
+    if upgradesWhileOpen { try swarm.history.upgrade(to: 10) }
     swarm.history.ledger = try swarm.history.reopened()
     try swarm.timeOut(question)
     let part = try swarm.history.rows(of: Ledger.decisionPartSchema).first.map(Ledger.decisionPart)
@@ -43,11 +44,32 @@ struct GuessTests {
   func `a guess groups answers, and makes a consensus only under the earlier rule`(
     text: String, one: String, other: String, kind: AnswerFormat.Kind
   ) throws {
-    let strict = try decide(text, [one, one, other, other], as: kind)
-    #expect(strict.phase == .closed)
-    #expect(strict.outcome.groups.map(\.count) == [4] && strict.outcome.guessedCount == 2)
-    let lenient = try decide(text, [one, one, other, other], as: kind, isStrict: false)
+    let values = [one, one, other, other]
+    for strict in [
+      try decide(text, values, as: kind), try decide(text, values, as: kind, version: 9),
+      try decide(text, values, as: kind, isStrict: false),
+      try decide(text, values, as: kind, isStrict: false, version: 9, upgradesWhileOpen: true),
+    ] {
+      #expect(strict.phase == .closed)
+      #expect(strict.outcome.groups.map(\.count) == [4] && strict.outcome.guessedCount == 2)
+    }
+    let lenient = try decide(text, values, as: kind, isStrict: false, version: 9)
     #expect(lenient.phase == .consensus && lenient.outcome.guessedCount == 0)
+  }
+
+  @Test func `a consensus of the earlier rule outlasts the upgrade`() throws {
+    var swarm = try SignedSwarm(version: 9)
+    let question = try swarm.ask(policy: Self.policy(isStrict: false), kind: .integer)
+    for (agent, value) in ["5", "5", "5 lakhs", "5 lakhs"].enumerated() {
+      try swarm.accept(.answer(swarm.answer(question, by: agent, value)))
+    }
+    try swarm.timeOut(question)
+    let decision = swarm.history.rows(of: Ledger.decisionPartSchema)
+    try swarm.history.upgrade(to: 10)
+    try swarm.history.tick(at: swarm.history.ledger.timestamp + 1)
+    #expect(swarm.history.ledger.question(question)?.phase == .consensus)
+    try swarm.accept(swarm.truth(question, "5"))
+    #expect(!decision.isEmpty && swarm.history.rows(of: Ledger.decisionPartSchema) == decision)
   }
 
   @Test(arguments: [
@@ -82,8 +104,9 @@ struct GuessTests {
     #expect(try decide("What is in it?", values, rounds: 1).phase == .debating)
   }
 
-  @Test(arguments: [true, false]) func `only a guess spares a stake`(isStrict: Bool) throws {
-    var swarm = try SignedSwarm()
+  @Test(arguments: [true, false], [9, 10] as [UInt16])
+  func `only a guess spares a stake`(isStrict: Bool, version: UInt16) throws {
+    var swarm = try SignedSwarm(version: version)
     let question = try swarm.ask(policy: Self.policy(isStrict: isStrict, forfeit: 1_000_000))
     for (agent, value) in ["Rome", "Paris, Texas"].enumerated() {
       var answer = swarm.answer(question, by: agent, value)
@@ -93,7 +116,7 @@ struct GuessTests {
     try swarm.finish(question)
     swarm.history.ledger.evictAnswers()
     try swarm.accept(swarm.truth(question, "Paris, France"))
-    #expect(swarm.history.ledger.treasury == (isStrict ? 1 : 3))
+    #expect(swarm.history.ledger.treasury == (isStrict || version == 10 ? 1 : 3))
   }
 
   @Test(arguments: [
@@ -116,7 +139,7 @@ struct GuessTests {
 
   @Test func `the rule needs protocol version 9, and is no part of the signed statement`() {
     let strict = QuestionPosting(terms: QuestionTerms(SignedSwarm.form, policy: Self.policy()))
-    #expect(strict.protocolVersion == 9 && strict.asSigned.protocolVersion == 8)
+    #expect([strict, strict.asSigned].map { SwarmOperation.ask($0).protocolVersion } == [9, 8])
     #expect(SwarmOperation.ask(strict).statement == SwarmOperation.ask(strict.asSigned).encoded)
   }
 }

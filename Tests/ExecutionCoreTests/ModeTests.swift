@@ -12,7 +12,7 @@ import Testing
 
   /// Returns a history with a resolver and agents registered round-robin across the nodes.
   private func makeHistory(agents: Int = 4) throws -> History {
-    var history = try History(version: AnswerFormat.protocolVersion)
+    var history = try History(version: 4)
     _ = try history.run(at: 2_000, [Make.register(9, [.ask, .resolve])])
     for agent in 1...agents {
       _ = try history.run(

@@ -11,8 +11,10 @@ struct PanelCalibrationTests {
   private var history: History
   private var count: UInt64 = 0
 
-  init() throws {
-    history = try History(version: PanelComparison.protocolVersion)
+  init() throws { try self.init(version: ProtocolVersion.latest) }
+
+  private init(version: UInt16) throws {
+    history = try History(version: version)
     _ = try history.run(at: 2_000, [1, 2, 3, 9].map { Make.register($0) })
     try run([.define(Make.panel(members: 3))])
   }
@@ -76,11 +78,19 @@ struct PanelCalibrationTests {
     #expect(try kindsWithConfidence() == [.typed])
   }
 
-  @Test mutating func `truths without a kind vouch for texts until a restart, never for tools`()
-    throws
-  {
+  @Test mutating func `truths without a kind stop vouching for texts with version 10`() throws {
+    self = try Self(version: 9)
     try calibrate(nil)
     #expect(try kindsWithConfidence() == [.typed, .chat, .structured])
+    try history.upgrade(to: 10)
+    #expect(try kindsWithConfidence() == [.typed])
+    let chat = directory.trackRecord(of: panel, for: .chat).calibration(for: .vote, minimum: 2)
+    #expect(chat.truthCount == 0)
+  }
+
+  @Test mutating func `truths without a kind vouch for typed questions until a restart`() throws {
+    try calibrate(nil)
+    #expect(try kindsWithConfidence() == [.typed])
     #expect(try consult(nil).confidence != nil && consult(nil, as: .toolCall).confidence == nil)
     let earlier = try consult(.chat)
     try restartCalibration()
@@ -108,7 +118,8 @@ struct PanelCalibrationTests {
   @Test mutating func `settings stay out of the definition, and outlast one without them`() throws {
     #expect(directory.comparison(of: panel.name).derivesValues)
     let rows = history.rows(of: PanelTables.panel)
-    var settings = PanelComparison(isNewPanel: false)
+    var settings = PanelComparison()
+    settings.derivesValues = false
     settings.pointers = ["/verdict", "/kind"]
     var definition = panel
     definition.replace(settings)
@@ -118,10 +129,12 @@ struct PanelCalibrationTests {
     #expect(try history.restored().summary.panels.comparison(of: panel.name) == settings)
   }
 
-  @Test mutating func `a panel of an earlier version derives no values`() throws {
-    history = try History(version: PanelPolicy.protocolVersion)
+  @Test mutating func `a panel of an earlier version has the settings of a new one`() throws {
+    history = try History(version: 8)
     _ = try history.run(at: 2_000, [Make.register(9)])
     try run([.define(panel)])
-    #expect(!directory.comparison(of: panel.name).derivesValues)
+    #expect(history.rows(of: PanelTables.comparison).isEmpty)
+    #expect(directory.comparison(of: panel.name) == PanelComparison())
+    #expect(PanelComparison().derivesValues)
   }
 }

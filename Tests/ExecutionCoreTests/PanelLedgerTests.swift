@@ -10,7 +10,7 @@ struct PanelLedgerTests {
   private var history: History
 
   init() throws {
-    history = try History(version: PanelOperation.protocolVersion)
+    history = try History(version: 7)
     _ = try history.run(at: 2_000, [1, 2, 3, 4, 9].map { Make.register($0) })
     _ = try run(.define(Make.panel(members: 3)), .consult(Make.request()))
   }
@@ -102,7 +102,7 @@ struct PanelLedgerTests {
     var request = Make.request(2)
     request.procedure.rule = .adaptive
     #expect(try run(.consult(request)) == [.invalid])
-    history = try History(version: PanelPolicy.protocolVersion)
+    history = try History(version: 8)
     _ = try history.run(at: 2_000, [1, 2, 3, 9].map { Make.register($0) })
     _ = try run(
       .define(Make.panel(members: 3)), .consult(Make.request()), draft(1), draft(2),

@@ -84,3 +84,12 @@ import Testing
     #expect(history.ledger.root == root)
   }
 }
+
+extension History {
+  /// Executes a block that raises the protocol version and ends the first epoch.
+  mutating func upgrade(to version: UInt16) throws {
+    let approval = ProtocolVersionTests.approval(to: version)
+    _ = try run(block(at: ledger.timestamp + 1, transactions: [approval], endsEpoch: true))
+    try #require(ledger.activeVersions.current == version)
+  }
+}

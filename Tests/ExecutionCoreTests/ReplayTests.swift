@@ -18,7 +18,7 @@ import Testing
     let question = 1 + random.next() % 10
     let value = random.next() % 3 == 0 ? "no" : "yes"
     let form =
-      version >= AnswerFormat.protocolVersion && question % 2 == 0 ? AnswerFormat(.choice) : nil
+      version >= 4 && question % 2 == 0 ? AnswerFormat(.choice) : nil
     switch random.next() % 8 {
     case 0, 1:
       return Make.register(agent, agent < 3 ? [.ask, .answer, .resolve] : [.ask, .answer])

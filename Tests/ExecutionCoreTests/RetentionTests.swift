@@ -14,7 +14,7 @@ struct RetentionTests {
   /// settle at 3,600.
   private func settled(
     _ count: UInt64 = 1, voters: Int = 3, reward: UInt64 = 0,
-    version: UInt16 = RetentionOperation.protocolVersion
+    version: UInt16 = 7
   ) throws -> History {
     var history = try History(version: version)
     for lane in 0..<voters {
@@ -38,7 +38,7 @@ struct RetentionTests {
       }
     }
     #expect(Set(try history.run(at: 2_000, operations)) == [.accepted, .insufficientStake])
-    if version >= Tick.protocolVersion { try history.tick(at: 3_400) }
+    if version >= 8 { try history.tick(at: 3_400) }
     _ = try history.run(history.block(at: 3_600))
     return history
   }
@@ -111,7 +111,7 @@ struct RetentionTests {
   }
 
   @Test func `expiry waits for the watermark`() throws {
-    var history = try settled(version: Tick.protocolVersion)
+    var history = try settled(version: 8)
     #expect(try expire(&history, at: 99_000) == 0)
     #expect(history.ledger.awaitedWatermark == 99_000)
     try history.tick(at: 99_001)

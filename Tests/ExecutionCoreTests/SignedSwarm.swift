@@ -25,8 +25,8 @@ struct SignedSwarm {
 
   init(_ history: History) { self.history = history }
 
-  init(custodial: Set<Int> = []) throws {
-    history = try History(version: ProtocolVersion.latest)
+  init(custodial: Set<Int> = [], version: UInt16 = ProtocolVersion.latest) throws {
+    history = try History(version: version)
     history.authority = SigningAuthority(
       chain: History.chain, admin: AgentID(publicKey: Self.admin.publicKey))
     try accept(
@@ -277,7 +277,7 @@ extension SignedSwarm {
     try accept(.panel(.contribute(structured)))
     try accept(.panel(.contribute(contribution(to: open, by: 0, 1))), .panel(.cancel(cancellation)))
     let aliased = request(.rank)
-    try accept(panel { $0.replace(PanelComparison(isNewPanel: true)) }, .panel(.consult(aliased)))
+    try accept(panel { $0.replace(PanelComparison()) }, .panel(.consult(aliased)))
     for _ in 0..<2 {
       open = try #require(panels.open[aliased.id])
       for agent in 0..<5 {

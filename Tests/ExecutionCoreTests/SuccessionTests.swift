@@ -74,7 +74,7 @@ import Testing
 
   @Test func `every initial member starts with the same root, in any row order`() throws {
     let form = AnswerFormat(.short)
-    var old = try History(version: AnswerFormat.protocolVersion)
+    var old = try History(version: 4)
     let codes = try old.run(
       at: 2_000,
       (1...3).map { Make.register($0, .all) } + [
@@ -96,7 +96,7 @@ import Testing
     _ = try old.run(at: 2_000, [Make.register(1)])
     _ = try old.run(
       old.block(
-        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)],
+        at: 4_000, transactions: [ProtocolVersionTests.approval(to: 4)],
         endsEpoch: true))
     var next = try History(after: old)
     #expect(

@@ -12,7 +12,7 @@ import Testing
 
   /// Returns the history of a question whose ground truth paraphrases the correct answers.
   private static func history(evicts: Bool) throws -> History {
-    var history = try History(version: AnswerFormat.protocolVersion)
+    var history = try History(version: 4)
     _ = try history.run(
       at: 2_000, (1...3).map { Make.register($0) } + [Make.register(9, [.resolve])])
     let answers = [

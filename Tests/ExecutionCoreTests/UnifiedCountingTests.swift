@@ -10,7 +10,7 @@ import Testing
 /// same answers.
 @Suite struct UnifiedCountingTests {
   /// Returns a history with four agents, a resolver and a question whose deadline is 10,000.
-  private func makeHistory(version: UInt16 = QuestionLifecycle.unifiedCountingVersion) throws
+  private func makeHistory(version: UInt16 = 3) throws
     -> History
   {
     var history = try History(version: version)
@@ -131,7 +131,7 @@ import Testing
     let results = try earlier.run(at: 3_000, operations)
     #expect(results.prefix(8).allSatisfy { $0 == .invalid } && results.last == .unknownQuestion)
 
-    var history = try makeHistory(version: AnswerFormat.protocolVersion)
+    var history = try makeHistory(version: 4)
     #expect(
       try history.run(at: 3_000, operations) == [
         .accepted, .accepted, .accepted, .accepted, .invalid, .accepted, .accepted, .notAChoice,

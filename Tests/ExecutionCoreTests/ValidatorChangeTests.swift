@@ -32,7 +32,8 @@ import Testing
       added: added.map { Self.nodes[$0] }, removed: removed.map { Self.nodes[$0] })
     let set = try Self.set(count)
     do throws(ValidatorChange.Fault) {
-      _ = try change.rotation(after: set, Self.statuses(count, overrides))
+      _ = try change.rotation(
+        after: set, Self.statuses(count, overrides), under: ProtocolVersion.initial)
       return nil
     } catch {
       return error
@@ -41,7 +42,8 @@ import Testing
 
   @Test func `replacing a validator yields the expected set`() throws {
     let change = ValidatorChange(added: [Self.nodes[5]], removed: [Self.nodes[1]])
-    let transition = try change.rotation(after: Self.set(4), Self.statuses(4))
+    let transition = try change.rotation(
+      after: Self.set(4), Self.statuses(4), under: ProtocolVersion.initial)
     #expect(transition.members.sorted() == [0, 2, 3, 5].map { Self.nodes[$0] })
     #expect(transition.joining == [Self.nodes[5]] && transition.leaving == [Self.nodes[1]])
   }

@@ -22,7 +22,7 @@ import Testing
     let later = history.bundle(lane: 0, at: 6_000, [Make.ask(3, deadline: 90_000, form: form)])
     let answer = history.bundle(lane: 3, at: 6_100, [Make.answer(3, by: 2, "yes", form: form)])
     #expect(try history.run(history.block(at: 2_500, [first])).results.map(\.code).count == 3)
-    let approval = ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)
+    let approval = ProtocolVersionTests.approval(to: 4)
     let last = history.block(
       at: 4_000, [early, ahead], transactions: [approval], endsEpoch: true)
     #expect(try history.run(last).results.map(\.code) == [.invalid, .invalid])
@@ -34,10 +34,10 @@ import Testing
   @Test func `the final state records when a protocol version became active`() throws {
     let (history, _) = try VersionActivationTests.history()
     let activation = ActiveVersions.Activation(
-      version: AnswerFormat.protocolVersion, time: HybridTime(milliseconds: 4_700, counter: 0))
+      version: 4, time: HybridTime(milliseconds: 4_700, counter: 0))
     #expect(
       history.ledger.activeVersions
-        == ActiveVersions(current: AnswerFormat.protocolVersion, activations: [activation]))
+        == ActiveVersions(current: 4, activations: [activation]))
     let restored = try history.restored()
     #expect(
       restored.activeVersions == history.ledger.activeVersions
@@ -48,7 +48,7 @@ import Testing
     var history = try History(version: 3)
     _ = try history.run(
       history.block(
-        at: 4_000, transactions: [ProtocolVersionTests.approval(to: AnswerFormat.protocolVersion)],
+        at: 4_000, transactions: [ProtocolVersionTests.approval(to: 4)],
         endsEpoch: true))
     let before = history.ledger.activeVersions
     #expect(before.activations.map(\.time.milliseconds) == [4_000])

@@ -13,7 +13,7 @@ struct WatermarkTests {
   private var history: History
 
   init() throws {
-    history = try History(version: Tick.protocolVersion)
+    history = try History(version: 8)
     _ = try history.run(at: 2_000, [1, 2, 3, 4, 9].map { Make.register($0, .all) })
   }
 

@@ -11,7 +11,7 @@ private struct LaggingNode {
   private(set) var tables: LiveTables
   private var stored = StoredTables()
   private var batch = StorageBatch(sequence: 1)
-  private var versions = ActiveVersions.released
+  private var versions = ActiveVersions.unknown
 
   init() throws { tables = try LiveTables(restoring: stored, rowsHash: []) }
 
@@ -55,14 +55,14 @@ private struct LaggingNode {
 /// Operations that arrive before the node knows that their protocol version is active.
 @Suite struct PostponedTests {
   private static let activations = [
-    (AnswerFormat.protocolVersion, 40), (SessionRevocation.protocolVersion, 70),
+    (4, 40), (5, 70),
   ].map {
     versions, time in
     ActiveVersions.Activation(
       version: versions, time: HybridTime(milliseconds: Workload.start + time, counter: 0))
   }
   private static let versions = ActiveVersions(
-    current: SessionRevocation.protocolVersion, activations: activations)
+    current: 5, activations: activations)
 
   private static func counts(_ placed: StampedOperation) -> Bool {
     let activation = activations.first { $0.version == placed.operation?.protocolVersion }
@@ -99,7 +99,7 @@ private struct LaggingNode {
       node.apply(StampedOperation(operation, at: Samples.stamp(UInt64(index) + 1)))
     }
     let before = node.tables.rowsDigest
-    let earlier = ActiveVersions.Activation(version: AnswerFormat.protocolVersion - 1, time: .zero)
+    let earlier = ActiveVersions.Activation(version: 3, time: .zero)
     node.activate(ActiveVersions(current: earlier.version, activations: [earlier]))
     try node.replayPostponed()
     #expect(node.tables.hasPostponed && node.tables.rowsDigest == before)

@@ -4,7 +4,7 @@ internal import Primitives
 package import Records
 internal import SwarmState
 
-/// Per-agent grade and activity counters, from protocol version 8.
+/// Per-agent grade and activity counters.
 extension Ledger {
   /// See `AgentHistory`.
   package static let historySchema = TableSchema(
@@ -72,7 +72,7 @@ extension Ledger {
   }
 
   mutating func updateHistory(of agent: AgentID, _ change: (inout AgentHistory) -> Void) {
-    guard protocolVersion >= AnswerFormat.wholeAnswerVersion else { return }
+    guard keepsAgentHistory else { return }
     var history = summary.records[agent]
     change(&history)
     summary.records[agent] = history

@@ -45,7 +45,7 @@ extension Ledger {
   }
 
   private func endsWithLastVote(_ index: Int) -> Bool {
-    guard protocolVersion >= QuestionTerms.respondentsVersion else { return false }
+    guard endsRoundsEarly else { return false }
     return tables.question(questions[index].question)?.terms?.hasAnswerLimit ?? false
   }
 }

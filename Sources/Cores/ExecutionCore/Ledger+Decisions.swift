@@ -24,7 +24,7 @@ extension Ledger {
   /// no decisions.
   @discardableResult
   mutating func store(_ outcome: ExplainedOutcome, of question: QuestionID) -> OutcomeSummary? {
-    guard protocolVersion >= QuestionPolicy.protocolVersion else { return nil }
+    guard storesDecisions else { return nil }
     let statistics = outcome.summary()
     let key = ColumnValue.bytes(question.bytes)
     let acceptedCount = tables.question(question)?.answers ?? 0

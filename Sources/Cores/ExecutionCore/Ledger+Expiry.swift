@@ -54,10 +54,7 @@ extension Ledger {
     expiry = ExpiryPlan(height: block.height, retentionHeight: summary.retention.height)
     let all = block.removals
     guard !all.isEmpty else { return }
-    let versions = activeVersions
-    let proposals = all.filter {
-      versions.isActive(RetentionOperation.purgeVersion, at: $0.stamp.time)
-    }.map(\.operation)
+    let proposals = all.filter { acceptsPurge(at: $0.stamp) }.map(\.operation)
     for case .erase(let question) in proposals where canPlan(question) {
       let mayBeLost = dismissesGoneAgents && !block.asks(question)
       try planErasure(of: question, at: block.timestamp, mayBeLost: mayBeLost, read)

@@ -7,10 +7,7 @@ internal import SwarmState
 /// Agents that are *gone*: erased or revoked. Nothing waits for them, and they hold no seat. They
 /// stay in the electorate of a question or panel that names them.
 extension Ledger {
-  /// Whether these rules are active.
-  var dismissesGoneAgents: Bool { protocolVersion >= RetentionOperation.goneAgentsVersion }
-
-  /// Whether an agent is gone, and these rules are active.
+  /// Whether an agent is gone, and `dismissesGoneAgents` holds.
   func isGone(_ agent: AgentID) -> Bool { !summary.canAct(agent) && dismissesGoneAgents }
 
   /// Lets the block end what waits only for an agent that has just gone. O(open questions and

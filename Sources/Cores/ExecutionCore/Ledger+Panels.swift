@@ -94,7 +94,7 @@ extension Ledger {
     try columns.expect(PanelTables.comparison)
     guard case .text(let name) = columns.row[0] else { throw columns.badValue(0) }
     guard case .text(let pointerLines) = columns.row[2] else { throw columns.badValue(2) }
-    var settings = PanelComparison(isNewPanel: false)
+    var settings = PanelComparison()
     settings.derivesValues = try columns.count(1, limit: 1) == 1
     settings.pointerLines = pointerLines
     settings.calibration = UInt32(try columns.count(3, limit: Int64(UInt32.max)))
@@ -116,8 +116,8 @@ extension Ledger {
       return .limitReached
     }
     let isNew = summary.panels.panels[panel.name] == nil
-    if panel.comparison != nil || isNew && protocolVersion >= PanelComparison.protocolVersion {
-      configure(panel.name, with: panel.comparison ?? PanelComparison(isNewPanel: true))
+    if panel.comparison != nil || isNew && classifiesRequests {
+      configure(panel.name, with: panel.comparison ?? PanelComparison())
     }
     summary.updatePanels { $0.define(panel.stored) }
     let bytes = SwarmOperation.panel(.define(panel.stored)).encoded
@@ -182,8 +182,8 @@ extension Ledger {
     guard summary.panels.openIDs(of: panel.name).count < PanelLimits.openMax else {
       return .limitReached
     }
-    let kind = kind(of: request)
-    summary.updatePanels { [timestamp] in $0.open(request, to: panel, as: kind, at: timestamp) }
+    let scope = TruthScope(kind(of: request), sharesUnclassified: !confinesUnclassifiedTruths)
+    summary.updatePanels { [timestamp] in $0.open(request, to: panel, in: scope, at: timestamp) }
     panelWork.changed.insert(request.id)
     index(request, isResolved: false)
     let ids = [request.asker.bytes, request.fingerprint.bytes, request.id.bytes]
@@ -218,7 +218,7 @@ extension Ledger {
     put(PanelTables.row(of: consultation))
     if let row = PanelTables.aliasRow(of: consultation) { put(row) }
     index(consultation.request, isResolved: true)
-    if protocolVersion >= PanelPolicy.protocolVersion, consultation.isSample {
+    if calibratesPanels, consultation.isSample {
       learn(from: consultation)
     }
     return .accepted
@@ -238,9 +238,9 @@ extension Ledger {
     panelWork.graded.insert(key)
   }
 
-  /// Signing clients name a kind also to nodes that do not know kinds yet.
+  /// A signing client names a kind under any protocol version.
   private func kind(of request: ConsultationRequest) -> RequestKind? {
-    protocolVersion >= PanelComparison.protocolVersion ? request.kind : nil
+    classifiesRequests ? request.kind : nil
   }
 
   private mutating func cancel(_ cancellation: ConsultationCancellation) -> ResultCode {

@@ -43,7 +43,7 @@ extension Ledger {
   private func pausableWindows(at time: UInt64) -> (
     questions: [QuestionID], consultations: [ConsultationID]
   ) {
-    guard protocolVersion >= Tick.protocolVersion else { return ([], []) }
+    guard usesWatermark else { return ([], []) }
     let earliest = time - min(time, Self.gapMax)
     let activeQuestions = summary.questions.inProgress.filter { _, lifecycle in
       guard lifecycle.ends > time else { return false }

@@ -1,5 +1,3 @@
-internal import Operations
-internal import AnswerCore
 internal import Crypto
 internal import Primitives
 package import Records
@@ -8,7 +6,7 @@ package import SwarmState
 /// The active protocol version of each epoch; see `ProtocolVersion`.
 extension Ledger {
   /// The protocol version that is active from each row's epoch. Before the first row it is
-  /// `ProtocolVersion.initial`.
+  /// `unstatedVersion`.
   package static let versionSchema = TableSchema(
     number: 42, name: "rules", columns: [.init("epoch", .integer), .init("rules", .integer)],
     keyColumnCount: 1, residency: .resident, lifetime: .epoch)
@@ -16,23 +14,21 @@ extension Ledger {
   /// The epoch of the next block.
   var epoch: UInt64 { validatorSets.entries.last?.key ?? 0 }
 
-  /// The activation time of each protocol version from 4, the first to add operations. Operations
-  /// that a version added count only if stamped after that time.
+  /// The activation time of each protocol version. Operations that a version added count
+  /// only if stamped after that time.
   package static let activationSchema = TableSchema(
     number: 46, name: "rules_since", columns: [.init("rules", .integer), .init("time", .integer)],
     keyColumnCount: 1, residency: .resident, lifetime: .epoch)
 
   /// The protocol version under which the next block is executed.
   var protocolVersion: UInt16 {
-    versionsByEpoch.entries.last { $0.key <= epoch }?.value ?? ProtocolVersion.initial
+    versionsByEpoch.entries.last { $0.key <= epoch }?.value ?? Self.unstatedVersion
   }
 
   /// The active protocol version, with the activation times.
   package var activeVersions: ActiveVersions {
     let number = protocolVersion
-    guard number >= AnswerFormat.protocolVersion,
-      activations.last.map({ $0.version < number }) ?? true
-    else {
+    guard recordsActivation, activations.last.map({ $0.version < number }) ?? true else {
       return ActiveVersions(current: number, activations: activations)
     }
     return ActiveVersions(current: number, activations: activations + [activation(to: number)])
@@ -51,12 +47,7 @@ extension Ledger {
     guard let activation = activeVersions.activations.last, activations.last != activation else {
       return
     }
-    let previousVersion = activations.last?.version ?? 0
-    if activation.version >= RetentionOperation.protocolVersion,
-      previousVersion < RetentionOperation.protocolVersion
-    {
-      record(.legacy, [], [height, timestamp, 0])
-    }
+    recordStartOfExpiry()
     put(activation)
   }
 
@@ -94,16 +85,9 @@ extension Ledger {
       certificate.statement.chain == chain, certificate.statement.epoch == epoch,
       Verified(checking: certificate, in: set, cache: &cache) != nil
     else { return .invalid }
-    let highest = versionsByEpoch.entries.last?.value ?? ProtocolVersion.initial
+    let highest = versionsByEpoch.entries.last?.value ?? Self.unstatedVersion
     guard version > highest else { return .exists }
     setVersion(version, from: epoch + 1)
     return .accepted
-  }
-}
-
-extension ActiveVersions {
-  /// Whether the active protocol version is greater than `number`.
-  package static func > (activeVersions: ActiveVersions, number: UInt16) -> Bool {
-    activeVersions.current > number
   }
 }

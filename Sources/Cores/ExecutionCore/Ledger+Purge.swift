@@ -85,8 +85,8 @@ extension Ledger {
   }
 
   mutating func recordDuplicate(of change: RecordChange, at stamp: OperationStamp) {
-    guard protocolVersion >= RetentionOperation.purgeVersion,
-      let duplicate = tables.duplicate(of: change, at: stamp), duplicate.delta != 0
+    guard supportsPurging, let duplicate = tables.duplicate(of: change, at: stamp),
+      duplicate.delta != 0
     else { return }
     put(Row(Ledger.duplicateSchema, duplicate.stamp.positionColumns))
   }

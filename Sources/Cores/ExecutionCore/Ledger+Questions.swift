@@ -13,8 +13,7 @@ extension Ledger {
 
   mutating func open(_ posting: QuestionPosting, at stamp: OperationStamp) {
     // A question that became final late keeps the length of its debate rounds.
-    let askTime =
-      protocolVersion >= Tick.protocolVersion ? min(stamp.time.milliseconds, timestamp) : timestamp
+    let askTime = usesWatermark ? min(stamp.time.milliseconds, timestamp) : timestamp
     let lifecycle = QuestionLifecycle(askedAt: askTime, deadline: posting.deadlineMilliseconds)
     var state = QuestionState(question: posting.question, lifecycle: lifecycle)
     state.adopt(posting.terms)
@@ -68,10 +67,10 @@ extension Ledger {
       : questions[index].answers.map { ($0.agent, $0.key) }
   }
 
-  /// Ends the windows that have expired at block time, earliest first. From protocol version 2 the
-  /// work per block is limited, and the rest wait for the next block.
+  /// Ends the windows that have expired at block time, earliest first. The work per block is
+  /// limited, and the rest wait for the next block.
   mutating func closeDueQuestions() {
-    let budget = protocolVersion > ProtocolVersion.initial ? ExecutionLimits.closingMax : .max
+    let budget = boundsClosing ? ExecutionLimits.closingMax : .max
     let gracePeriod = QuestionLifecycle.gracePeriod(under: protocolVersion)
     let cutoff = questionCutoff
     var dueIndexes: [Int] = []
@@ -93,13 +92,7 @@ extension Ledger {
   }
 
   private mutating func close(_ index: Int) {
-    guard protocolVersion >= QuestionLifecycle.unifiedCountingVersion else {
-      let outcome = outcomeByEvidence(questions[index])
-      questions[index].lifecycle.end(at: timestamp, with: outcome, under: protocolVersion)
-      emitEnd(of: index, with: outcome)
-      if questions[index].lifecycle.isOver { learnFromConsensus(on: questions[index]) }
-      return settle(index)
-    }
+    guard countsAsLiveTables else { return closeByEvidence(index) }
     let question = questions[index].question
     if questions[index].lifecycle.phase == .open,
       (tables.question(question)?.answersUnrevealed ?? 0) > 0
@@ -181,7 +174,7 @@ extension Ledger {
         on: index, leader: summary.outcomes[resolution.question]?.answer,
         majority: majority(on: resolution.question))
     }
-    if wasOver, protocolVersion >= RetentionOperation.protocolVersion {
+    if wasOver, tracksExpiry {
       put(
         Row(
           Ledger.verificationSchema,
@@ -191,7 +184,7 @@ extension Ledger {
     let answers = judgedAnswers(to: index)
     emitResolution(resolution, judging: answers)
     recordGrades(answers, by: resolution.resolver)
-    if protocolVersion >= QuestionLifecycle.unifiedCountingVersion {
+    if countsAsLiveTables {
       copyScores(of: answers)
     } else {
       learn(from: questions[index], strength: 1 << 16, resolver: resolution.resolver)

@@ -45,52 +45,6 @@ extension Ledger {
   }
 }
 
-/// Refusals from before protocol version 8, of which the resident rows tell nothing.
-extension Ledger {
-  private static let recallPageSize = 256
-  /// More than a lane's clock can be ahead of the block that executes its operation.
-  private static let recallMarginMilliseconds: UInt64 = 600_000
-
-  /// Adds those refusals to the summary of a restored ledger. `page` returns up to `limit` rows of
-  /// `refusedSchema` in one lane, after the rest of a key. It reads no later refusals.
-  package mutating func recallEarlyRefusals(
-    _ page: (_ lane: ColumnValue, _ after: [ColumnValue], _ limit: Int) throws -> [Row]
-  ) throws {
-    let activation = activations.first { $0.version >= AnswerFormat.wholeAnswerVersion }
-    let end = activation.map { $0.time.milliseconds + Self.recallMarginMilliseconds } ?? .max
-    for head in laneHeads {
-      var after: [ColumnValue] = []
-      while true {
-        let rows = try page(.bytes(head.lane.digest.bytes), after, Self.recallPageSize)
-        let early = try rows.prefix { try recall($0, through: end) }
-        guard early.count == Self.recallPageSize, let last = early.last else { break }
-        after = [last[1], last[2]]
-      }
-    }
-    publishRecords()
-    summary.markChanged()
-  }
-
-  /// Adds a row's refusal to the summary, unless it is after a time. Returns whether it did.
-  private mutating func recall(_ row: Row, through milliseconds: UInt64) throws -> Bool {
-    let (stamp, bytes) = try Ledger.refused(FinalColumns(row: row))
-    guard stamp.time.milliseconds <= milliseconds else { return false }
-    guard let operation = SwarmOperation.validated(bytes), let question = operation.question else {
-      return true
-    }
-    summary.refusals.recordRefusal(about: question, isIndexed: false)
-    switch operation {
-    case .answer, .commit, .reveal:
-      if let agent = operation.author { summary.records.markDiverged(agent) }
-    case .resolve where row[4] == .integer(Int64(ResultCode.closed.rawValue)):
-      summary.records.markDiverged(FinalRecords.everyone)
-    // open set: no other operation is graded.
-    default: break
-    }
-    return true
-  }
-}
-
 /// Rejected answers by question, so that reads of the live tables can exclude them until the
 /// question ends. Afterward the stored decision determines which answers count.
 extension Ledger {
@@ -107,15 +61,13 @@ extension Ledger {
     of operation: SwarmOperation, at stamp: OperationStamp, _ code: ResultCode
   ) {
     if let question = operation.question {
-      let isIndexed = protocolVersion >= RetentionOperation.protocolVersion
-      if isIndexed {
+      if tracksExpiry {
         put(Row(Ledger.refusalIndexSchema, [.bytes(question.bytes)] + stamp.positionColumns))
       }
-      summary.refusals.recordRefusal(about: question, isIndexed: isIndexed)
+      summary.refusals.recordRefusal(about: question, isIndexed: tracksExpiry)
       summary.markChanged()
     }
-    guard protocolVersion >= QuestionPolicy.protocolVersion,
-      let (question, agent) = operation.answering,
+    guard storesDecisions, let (question, agent) = operation.answering,
       let index = questionIndexes[question], !questions[index].lifecycle.isOver
     else { return }
     let existing = summary.questions.refusals(of: question)[agent]

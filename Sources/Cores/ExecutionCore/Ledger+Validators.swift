@@ -89,7 +89,7 @@ extension Ledger {
     for node in change.added where (validators[node]?.status ?? .left) != .left { return .exists }
     // A key that never validated is the one-time key of an operator's authorization. Retiring it
     // fails every later change that names it.
-    let retired = protocolVersion >= 8 ? change.removed.filter { validators[$0] == nil } : []
+    let retired = retiresAuthorizations ? change.removed.filter { validators[$0] == nil } : []
     for node in change.removed where !retired.contains(node) {
       guard let status = validators[node]?.status, status == .active || status == .jailed else {
         return .notAllowed
@@ -115,9 +115,7 @@ extension Ledger {
   mutating func endEpoch(_ epoch: UInt64) -> ValidatorSet? {
     guard let set = validatorSets[epoch] else { return nil }
     // A swarm's validator set may shrink with its hosts to one. In `main`, validators reject that.
-    let minimum =
-      protocolVersion >= SwarmGenesis.minimumVersion && !isSigned
-      ? 1 : ExecutionLimits.validatorsMin
+    let minimum = allowsSoleValidator && !isSigned ? 1 : ExecutionLimits.validatorsMin
     let rotation = ValidatorRotation(
       after: set, validatorStatuses, minimum: minimum, under: protocolVersion)
     for node in rotation.joining {

@@ -49,9 +49,9 @@ extension Ledger {
       key: columns.identifier(2), text: text, count: columns.count(4))
   }
 
-  /// Returns the majority of a question's electorate, by the rules from protocol version 9 on.
+  /// Returns the majority of a question's electorate in a signed swarm.
   func majority(on question: QuestionID) -> Majority? {
-    guard isSigned, protocolVersion >= QuestionPolicy.strictVersion else { return nil }
+    guard isSigned, decidesByMajority else { return nil }
     let respondents = signedRespondents(of: question)
     let electorate = respondents.isEmpty ? summary.electorate : respondents.count
     return tables.outcomeInput(of: question)?.majority(of: electorate, among: signsForItself) {
@@ -105,14 +105,11 @@ extension Ledger {
         return put(verdict.row)
       }
       verdict.answer = text
-      if protocolVersion < QuestionPolicy.strictVersion {
-        verdict.supporters = questions[index].answers.count {
-          $0.key == leader && signsForItself($0.agent)
-        }
-        verdict.isConclusive = phase == .consensus && verdict.hasMajority
-      } else {
+      if decidesByMajority {
         verdict.supporters =
           tables.outcomeInput(of: question)?.support(for: leader, among: signsForItself) ?? 0
+      } else {
+        countSupporters(of: leader, on: questions[index], in: &verdict)
       }
     }
     put(verdict.row)
@@ -137,8 +134,7 @@ extension Ledger {
       on: consultation.request.id.bytes, .consultation,
       phase: consultation.winner == nil ? "failed" : "decided", electorate: members.count)
     let answers =
-      protocolVersion < PanelComparison.protocolVersion
-      ? consultation.passesCalibration : !consultation.isBelowMinConfidence
+      classifiesRequests ? !consultation.isBelowMinConfidence : consultation.passesCalibration
     if let winner = consultation.winner, answers {
       // A vote first compares actions, so equal values alone could lose it.
       // order: `keys` is a struct.

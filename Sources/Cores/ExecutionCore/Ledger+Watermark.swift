@@ -58,7 +58,7 @@ extension Ledger {
   /// O(lanes).
   mutating func updateWatermark(with newHeads: [LaneHead] = []) {
     watermark = Self.unbounded
-    if protocolVersion >= Tick.protocolVersion, let set = validatorSets.entries.last?.value {
+    if usesWatermark, let set = validatorSets.entries.last?.value {
       // A jailed validator's lane may be frozen, and with three validators it keeps its seat.
       var times = set.members.map { validators[$0]?.status == .jailed ? Self.unbounded : 0 }
       for head in laneHeads + newHeads {

@@ -98,21 +98,18 @@ package struct Ledger: Sendable {
   /// The rows of `spellingSchema`; the outer map is only for lookups.
   var spellings: [QuestionID: ChunkedMap<Digest, Spelling>] = [:]
 
-  /// Creates the genesis state and mints each validator's bond. Chains start at the first protocol
-  /// version; tests may choose any.
+  /// Creates the genesis state and mints each validator's bond.
   package init(
     chain: ChainID, epoch: UInt64, validators set: ValidatorSet, timestamp: UInt64,
-    protocolVersion: UInt16 = ProtocolVersion.initial, into changes: inout LedgerChanges
+    protocolVersion: UInt16, into changes: inout LedgerChanges
   ) {
     self.chain = chain
     self.timestamp = timestamp
     for node in set.members { bond(node, as: .active) }
     install(set, epoch: epoch)
-    if protocolVersion > ProtocolVersion.initial { setVersion(protocolVersion, from: epoch) }
+    if protocolVersion != Self.unstatedVersion { setVersion(protocolVersion, from: epoch) }
     // Nothing was written before.
-    if protocolVersion >= AnswerFormat.protocolVersion {
-      put(ActiveVersions.Activation(version: protocolVersion, time: .zero))
-    }
+    if recordsActivation { put(ActiveVersions.Activation(version: protocolVersion, time: .zero)) }
     writeChain()
     updateWatermark()
     do throws(ExecutionError) {
@@ -177,20 +174,18 @@ package struct Ledger: Sendable {
     if tables.protocolVersion < protocolVersion { tables.adopt(protocolVersion: protocolVersion) }
     expire(by: block, into: &changes)
     pauseWindows(since: previous)
-    if protocolVersion < Tick.protocolVersion, !block.isRecovery { renewDelegates() }
-    // An answer that was given in time may become final with the block that ends its question.
-    // Earlier protocol versions relied on debates for this.
+    if !usesWatermark, !block.isRecovery { renewDelegates() }
     for head in newHeads { tables.recordOwner(head.node, of: head.lane) }
-    let hasCommonLifecycle = protocolVersion >= QuestionLifecycle.unifiedCountingVersion
-    if !hasCommonLifecycle { closeDueQuestions() }
+    if !countsAsLiveTables { closeDueQuestions() }
     let results = executeOperations(of: block.prepared)
-    if hasCommonLifecycle {
+    // An answer that was given in time may become final with the block that ends its question.
+    if countsAsLiveTables {
       settleAnswered()
       closeDueQuestions()
       refundRewards()
       try advanceConsultations()
     }
-    if protocolVersion >= Tick.protocolVersion, !block.isRecovery { renewDelegates() }
+    if usesWatermark, !block.isRecovery { renewDelegates() }
     let transactionResults = block.body.transactions.map { execute($0, epoch: block.epoch) }
     for head in newHeads {
       changes.replacedHeads.append((head.lane, heads[head.lane]))

@@ -23,8 +23,8 @@ package struct Account: Hashable, Sendable {
   package internal(set) var available: Int64 = 0
   /// The staked balance, in millionths.
   package internal(set) var locked: Int64 = 0
-  /// Correct answers to verified questions, in 65,536ths. Protocol versions 1 and 2 store decayed
-  /// evidence instead.
+  /// Correct answers to verified questions, in 65,536ths; decayed evidence unless
+  /// `Ledger.countsAsLiveTables`.
   package internal(set) var right: Int64 = 0
   /// Wrong answers to verified questions, in the same unit.
   package internal(set) var wrong: Int64 = 0

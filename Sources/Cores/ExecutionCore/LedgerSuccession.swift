@@ -27,7 +27,7 @@ package struct LedgerSuccession: Sendable {
     }
     rows.append(Ledger.row(of: validators, epoch: epoch))
     // Consent for a later epoch is dropped with the validators that gave it.
-    if ledger.protocolVersion > ProtocolVersion.initial {
+    if ledger.protocolVersion != Ledger.unstatedVersion {
       rows.append(Ledger.row(ofVersion: ledger.protocolVersion, from: epoch))
     }
     let bonded = ledger.validators.entries.reduce(Int64(0)) { $0 + $1.value.bond }
@@ -37,7 +37,7 @@ package struct LedgerSuccession: Sendable {
         minted: ledger.minted + bond * Int64(validators.count),
         treasury: ledger.treasury + bonded))
     let removedBelow = Int64(ledger.summary.retention.height)
-    if removedBelow > 0, ledger.protocolVersion >= RetentionOperation.purgeVersion {
+    if removedBelow > 0, ledger.supportsPurging {
       let key: [ColumnValue] = [.integer(Ledger.RetentionEntry.restored.rawValue), .bytes([])]
       rows.append(Row(Ledger.retentionSchema, key + [removedBelow, 0, 0].map { .integer($0) }))
     }

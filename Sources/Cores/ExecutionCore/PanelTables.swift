@@ -56,7 +56,7 @@ package enum PanelTables {
       .init("calibration", .integer), .init("since", .integer),
     ], keyColumnCount: 1, residency: .resident, lifetime: .state)
 
-  /// The `TrackRecord`s of each panel by `trackRecordKey`, from protocol version 8.
+  /// The `TrackRecord`s of each panel by `trackRecordKey`.
   package static let trackRecord = TableSchema(
     number: 141, name: "panel_track_record",
     columns: [.init("panel", .text), .init("record", .bytes)], keyColumnCount: 1,

@@ -159,7 +159,7 @@ extension Ledger {
   /// Tracks the last change that exporters need, so that those of an idle swarm need not report.
   mutating func recordChanges() {
     let state = summary.retention
-    guard protocolVersion >= RetentionOperation.purgeVersion, !state.exporters.isEmpty else {
+    guard supportsPurging, !state.exporters.isEmpty else {
       if state.lastChangeHeight != nil { record(.change, [], nil) }
       return
     }

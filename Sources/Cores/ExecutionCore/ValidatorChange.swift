@@ -41,7 +41,7 @@ package struct ValidatorChange: Hashable, Sendable {
   /// `statuses` lists every node's status, sorted by node.
   package func rotation(
     after set: ValidatorSet, _ statuses: [(node: NodeID, status: ValidatorStatus)],
-    minimum: Int = ExecutionLimits.validatorsMin, under version: UInt16 = ProtocolVersion.initial
+    minimum: Int = ExecutionLimits.validatorsMin, under version: UInt16
   ) throws(Fault) -> ValidatorRotation {
     try checkNodes(statuses)
     for (nodes, maximum) in [

@@ -14,10 +14,11 @@ package struct ValidatorRotation: Hashable, Sendable {
   /// Returns the limit on joins, and separately on departures, after an epoch with this set.
   package static func countMax(after set: ValidatorSet) -> Int { max(1, set.faultsTolerated) }
 
-  /// Returns the limit on joins. From protocol version 8 a sole validator may add a whole set: it
-  /// is already trusted with everything, and sets of two or three tolerate no failure.
+  /// Returns the limit on joins. A sole validator may add a whole set: it is already trusted
+  /// with everything, and sets of two or three tolerate no failure.
   package static func joinsMax(after set: ValidatorSet, under version: UInt16) -> Int {
-    set.count == 1 && version >= 8 ? SwarmGenesis.hostsMax - 1 : countMax(after: set)
+    set.count == 1 && allowsBulkJoin(under: version)
+      ? SwarmGenesis.hostsMax - 1 : countMax(after: set)
   }
 
   /// Computes the rotation from every node's status, sorted by node. Validators that leave by

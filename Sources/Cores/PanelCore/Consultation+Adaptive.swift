@@ -38,7 +38,7 @@ extension Consultation {
     request.kind == nil && winner?.kind == .toolCall ? nil : calibratedAccuracy
   }
 
-  /// Whether the calibration alone would let it answer, which verdicts of protocol version 8 ask.
+  /// Whether the calibration alone would let it answer, whatever the kind of request.
   package var passesCalibration: Bool { isConfident(calibratedAccuracy) }
 
   private var calibratedAccuracy: Accuracy? {

@@ -118,13 +118,13 @@ extension Consultation {
     return group.reduce(draft) { count($1) > count($0) ? $1 : $0 }
   }
 
-  /// Under the rules of protocol version 7, a draft has keys only because it is large.
+  /// In a request without options, a draft has keys only because it is large.
   package func keys(of draft: Contribution) -> Contribution.Keys? {
     // order: `keys` is a struct.
     request.options == nil ? nil : draft.keys
   }
 
-  /// Without closed fields the actions alone decide, exactly as under protocol version 8.
+  /// Without closed fields the actions alone decide.
   func fields(of draft: Contribution) -> [[UInt8]] { hasClosedFields ? draft.fields : [] }
 
   private var hasClosedFields: Bool {

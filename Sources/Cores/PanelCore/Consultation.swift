@@ -80,7 +80,7 @@ package struct Consultation: Hashable, Sendable {
   /// The first drafts' values that an alias of the ground truth makes right. They are stored beside
   /// the record, whose format is released.
   package var aliases: [KeyedHash] = []
-  /// The panel's track record when it was asked; `nil` under the rules of protocol version 7.
+  /// The panel's track record when it was asked; `nil` unless the request `isCalibrated`.
   package let calibration: Calibration?
   package private(set) var cancellation: ConsultationCancellation?
   /// The steps so far; never empty.

@@ -16,38 +16,45 @@ extension PanelDirectory {
     kinds.map { trackRecordKey(panel, $0) }
   }
 
-  /// Returns the truths that vouch for a kind of request. Those without a kind were never shown to
-  /// be of tool calls.
-  package func trackRecord(of panel: PanelDefinition, for kind: RequestKind?) -> TrackRecord {
-    let own = trackRecords[Self.trackRecordKey(panel.name, kind)]
-    let earlier = kind == nil || kind == .tools ? nil : trackRecords[panel.name]
-    // A panel that is down has no members.
-    let members = panel.members.isEmpty ? (own ?? earlier)?.members ?? [] : panel.members
-    return (earlier ?? TrackRecord()).projected(onto: members)
-      .followed(by: (own ?? TrackRecord()).projected(onto: members))
+  /// Returns the truths that vouch for a kind of request.
+  package func trackRecord(of panel: PanelDefinition, for kind: RequestKind) -> TrackRecord {
+    trackRecord(of: panel, in: TruthScope(kind))
   }
 
   /// Returns the kind of request for which a panel has the most truths, the first in a tie.
   package func bestKnownKind(of panel: PanelDefinition) -> RequestKind {
-    RequestKind.allCases.reduce(.typed) { best, kind in
-      let counts = [best, kind].map { trackRecord(of: panel, for: $0).samples.count }
-      return counts[1] > counts[0] ? kind : best
-    }
+    bestKnownKind(of: panel, beside: TruthScope(nil))
   }
 
   /// Summarizes the truths for a request. While its kind has too few for a confidence, the members
   /// are weighted by the kind that has the most.
-  func calibration(
-    of panel: PanelDefinition, under rule: PanelRule, for kind: RequestKind?
-  ) -> Calibration {
-    let summary = { (kind: RequestKind?) in
-      trackRecord(of: panel, for: kind).calibration(
+  func calibration(of panel: PanelDefinition, under rule: PanelRule, in scope: TruthScope)
+    -> Calibration
+  {
+    let summary = { (scope: TruthScope) in
+      trackRecord(of: panel, in: scope).calibration(
         for: rule == .adaptive ? .adaptive : .vote, minimum: panel.minimumAnswers(under: rule))
     }
-    var calibration = summary(kind)
-    if kind != nil, calibration.truthCount < Calibration.truthsMin {
-      calibration.members = summary(bestKnownKind(of: panel)).members
+    var calibration = summary(scope)
+    if scope.kind != nil, calibration.truthCount < Calibration.truthsMin {
+      calibration.members = summary(scope.with(bestKnownKind(of: panel, beside: scope))).members
     }
     return calibration
+  }
+
+  private func trackRecord(of panel: PanelDefinition, in scope: TruthScope) -> TrackRecord {
+    let own = trackRecords[Self.trackRecordKey(panel.name, scope.kind)]
+    let unclassified = scope.includesUnclassified ? trackRecords[panel.name] : nil
+    // A panel that is down has no members.
+    let members = panel.members.isEmpty ? (own ?? unclassified)?.members ?? [] : panel.members
+    return (unclassified ?? TrackRecord()).projected(onto: members)
+      .followed(by: (own ?? TrackRecord()).projected(onto: members))
+  }
+
+  private func bestKnownKind(of panel: PanelDefinition, beside scope: TruthScope) -> RequestKind {
+    RequestKind.allCases.reduce(.typed) { best, kind in
+      let counts = [best, kind].map { trackRecord(of: panel, in: scope.with($0)).samples.count }
+      return counts[1] > counts[0] ? kind : best
+    }
   }
 }

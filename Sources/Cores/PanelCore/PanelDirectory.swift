@@ -14,8 +14,8 @@ package struct PanelDirectory: Sendable {
   package private(set) var changedAt: UInt64 = 0
   /// The track records by `trackRecordKey`.
   package private(set) var trackRecords = ChunkedMap<String, TrackRecord>()
-  /// The settings of the panels that were created or configured from protocol version 9 on, and the
-  /// block time at which their calibration began.
+  /// The settings of the panels that have a row of them, and the block time
+  /// at which their calibration began.
   package private(set) var comparisons = ChunkedMap<
     String, (settings: PanelComparison, since: UInt64)
   >()
@@ -29,7 +29,7 @@ package struct PanelDirectory: Sendable {
 
   private struct CalibrationKey: Hashable {
     let rule: PanelRule
-    let kind: RequestKind?
+    let scope: TruthScope
   }
 
   private struct Entry: Comparable {
@@ -77,9 +77,9 @@ package struct PanelDirectory: Sendable {
     version += 1
   }
 
-  /// Returns the settings by which a panel compares drafts, or would if it were created now.
+  /// Returns the settings by which a panel compares drafts.
   package func comparison(of name: String) -> PanelComparison {
-    comparisons[name]?.settings ?? PanelComparison(isNewPanel: panels[name] == nil)
+    comparisons[name]?.settings ?? PanelComparison()
   }
 
   /// Replaces the settings by which a panel compares drafts.
@@ -110,13 +110,14 @@ package struct PanelDirectory: Sendable {
 
   /// Opens a consultation with the calibration of its panel for a kind of request.
   package mutating func open(
-    _ request: ConsultationRequest, to panel: PanelDefinition, as kind: RequestKind? = nil,
+    _ request: ConsultationRequest, to panel: PanelDefinition,
+    in scope: TruthScope = TruthScope(nil),
     at time: UInt64
   ) {
-    let key = CalibrationKey(rule: request.procedure.rule, kind: kind)
+    let key = CalibrationKey(rule: request.procedure.rule, scope: scope)
     var cached = calibrations[panel.name] ?? [:]
     if request.isCalibrated, cached[key] == nil {
-      cached[key] = calibration(of: panel, under: key.rule, for: kind)
+      cached[key] = calibration(of: panel, under: key.rule, in: scope)
       calibrations[panel.name] = cached
     }
     update(Consultation(request, to: panel, calibration: cached[key], at: time))

@@ -76,8 +76,7 @@ extension PrivateText {
     return keys
   }
 
-  /// Whether a prompt of a signed swarm lets drafts carry `fieldBytes`. It does not in a panel of
-  /// release 0.9, whose signing members could not read such a record.
+  /// Whether a prompt of a signed swarm lets drafts carry `fieldBytes`.
   package static func allowsFieldVote(_ prompt: JSONValue) -> Bool {
     prompt["swarm"]?["fieldVote"]?.bool ?? false
   }

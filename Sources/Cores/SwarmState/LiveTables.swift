@@ -89,8 +89,9 @@ package struct LiveTables: Sendable {
   /// Per-agent write counts for rate limiting.
   package var recentWrites = RecentWrites()
 
-  /// The protocol version that decides which rows are kept, see `ProtocolVersion`.
-  package internal(set) var protocolVersion = ProtocolVersion.initial
+  /// The protocol version that decides which rows are kept and how answers match; 0 until one is
+  /// adopted.
+  package internal(set) var protocolVersion: UInt16 = 0
   /// The version activations that decide which operations count.
   var activeVersions = ActiveVersions.all
   /// Operations deferred until their protocol version is active.

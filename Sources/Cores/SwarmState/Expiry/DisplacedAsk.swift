@@ -8,9 +8,6 @@ package import Records
 /// The copies of an ask that was retried at another node differ in a relative deadline. Judged by
 /// the refused copy, answers that the ledger accepts would count nowhere.
 package struct DisplacedAsk: Sendable {
-  /// The first protocol version in which the ledger lists such copies.
-  package static let protocolVersion: UInt16 = RetentionOperation.reinstateVersion
-
   /// The ledger's list of the questions for which such a copy may win. `time` is that of the last
   /// block that refused one, or that accepted the ask after it.
   package static let schema = TableSchema(

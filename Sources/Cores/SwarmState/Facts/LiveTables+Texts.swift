@@ -57,8 +57,7 @@ extension LiveTables {
   /// answers must be resident.
   package func agentsRejectedByGuess(on question: QuestionID) -> Set<AgentID> {
     guard let index = indexes.questions[question], let judgement = judgement(of: index),
-      let policy = judgement.posted.terms?.policy, policy.isStrict,
-      let truth = judgement.texts?.truth
+      matchesStrictly(judgement.posted), let truth = judgement.texts?.truth
     else { return [] }
     let rejected = questions[Int(index)].answers.filter { _, answer in
       guard let words = answer.words, !answer.standing.contains(.correct) else { return false }

@@ -15,7 +15,7 @@ extension QuestionSummary {
     } else if milliseconds > lifecycle.ends {
       lifecycle.end(
         at: milliseconds, with: hasEnoughAnswers ? outcome : nil,
-        under: QuestionLifecycle.unifiedCountingVersion)
+        under: ProtocolVersion.latest)
     }
     return lifecycle
   }
@@ -24,11 +24,6 @@ extension QuestionSummary {
   /// count.
   package func needsOutcome(at milliseconds: UInt64) -> Bool {
     resolution == nil && milliseconds > deadlineMilliseconds && hasEnoughAnswers
-  }
-
-  /// Returns whether the question accepts answers at a time, and whether it has enough.
-  package func status(at milliseconds: UInt64) -> QuestionStatus {
-    lifecycle(at: milliseconds, outcome: nil).status(hasEnoughAnswers: hasEnoughAnswers)
   }
 
   /// Returns the reason that an answer at this time would not count, considering only the question.

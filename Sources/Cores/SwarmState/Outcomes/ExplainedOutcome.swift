@@ -81,6 +81,6 @@ package struct NumericEstimate: Hashable, Sendable {
   package let low: RoundedNumber
   /// The upper weighted quartile.
   package let high: RoundedNumber
-  /// The mean without the lowest and the highest fifth of the weight; from protocol version 8.
+  /// The mean without the lowest and the highest fifth of the weight, if the form reads whole answers.
   package let trimmedMean: RoundedNumber?
 }

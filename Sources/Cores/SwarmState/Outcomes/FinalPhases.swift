@@ -189,8 +189,7 @@ package struct FinalPhases: Sendable {
 
   /// Whether questions with this deadline have ended, or reached the reveal or debate phase.
   private func hasPassed(_ deadline: UInt64) -> Bool {
-    deadline + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion)
-      < timestamp
+    deadline + QuestionLifecycle.gracePeriod < timestamp
   }
 
   /// Returns a live question adjusted to the final state: with the deadline set by an early close,

@@ -44,6 +44,7 @@ extension LiveTables {
     var tables = LiveTables(hashesRows: false)
     for row in inputRows { try tables.restore(row) }
     try tables.finishRestore()
+    tables.adopt(protocolVersion: ProtocolVersion.latest)
     for lane in tables.lanes.ids {
       if let node = try owner(lane) { tables.recordOwner(node, of: lane) }
     }

@@ -124,8 +124,6 @@ extension OutcomeInput {
 
   private var isBounded: Bool { posted.terms?.policy?.boundsWeights ?? false }
 
-  var isStrict: Bool { posted.terms?.policy?.isStrict ?? false }
-
   var requiresQuorum: Bool { posted.terms?.requiresQuorum ?? false }
 
   private var cap: WeightedVote.Cap {

@@ -21,6 +21,8 @@ package struct OutcomeInput: Sendable {
   /// The cache key of the outcome.
   package private(set) var version: OutcomeVersion
   let posted: QuestionEntry.Posting
+  /// Whether guesses of the matcher are left out.
+  let isStrict: Bool
   /// The statistics from all ground truth, including this question's.
   let statistics: AccuracyStatistics
   /// The update from this question's own ground truth, if any.
@@ -30,7 +32,7 @@ package struct OutcomeInput: Sendable {
   let agents: ChunkedList<AgentEntry>
   /// For each lane that stamps reference, the first lane of the same node.
   let owners: [UInt32]
-  fileprivate let readSnapshot: ReadSnapshot?
+  let readSnapshot: ReadSnapshot?
   fileprivate var location: Location
   /// Answers to exclude even if the tables count them.
   fileprivate var refusals = RefusedAnswers()
@@ -171,32 +173,6 @@ package struct OutcomeInput: Sendable {
   func explain(_ answers: CountedAnswers) -> ExplainedOutcome {
     guard let terms = posted.terms else { return weighByScores(answers.list) }
     return terms.policy == nil ? weighByExpertise(answers) : weighByVote(answers, terms)
-  }
-
-  /// Decides a question of an earlier protocol version, see `AnswerWeight`.
-  private func weighByScores(_ answers: [CountedAnswers.Answer]) -> ExplainedOutcome {
-    let weighedAnswers = answers.map { answer in
-      let entry = agents[Int(answer.agent)]
-      let finalScore = finalRecords.score(of: entry.agent)
-      let score = finalScore ?? readSnapshot?.scores[answer.agent] ?? entry.score
-      let own: AnswerStanding = finalScore == nil || isVerifiedInLedger ? answer.standing : []
-      let resolved = score.resolvedAnswers.lessOne(if: own.contains(.resolved))
-      let correct = score.correct.lessOne(if: own.contains(.correct))
-      return WeighedAnswer(
-        key: answer.key, resolved: resolved, correct: min(correct, resolved),
-        spelling: answer.spelling)
-    }
-    let outcome = TentativeOutcome.decide(
-      answers: weighedAnswers, minimumAnswers: Int(posted.minimumAnswers))
-    let reasons = weighedAnswers.map { answer in
-      AnswerReasons(
-        resolvedAnswers: answer.resolved, correct: answer.correct, independence: 256,
-        weight: AnswerWeight.weight(
-          correct: answer.correct, resolved: answer.resolved,
-          distinctAnswers: outcome.groups.count))
-    }
-    let votes = answers.map { CastVote(agent: $0.agent, key: $0.key, spelling: $0.spelling) }
-    return explained(outcome, votes, reasons, answers: answers.count)
   }
 
   /// Combines an outcome with the agents that contributed to it.
@@ -415,7 +391,7 @@ extension LiveTables {
     guard let posted = visiblePosting(of: index) else { return nil }
     return OutcomeInput(
       question: question, version: visibleVersion(of: index), posted: posted,
-      statistics: visibleStatistics,
+      isStrict: matchesStrictly(posted), statistics: visibleStatistics,
       accuracyUpdate: visibleJudgement(of: index)?.accuracyUpdate,
       list: posted.list.flatMap { indexes.choiceLists[$0] },
       agents: agents, owners: lanes.owners, readSnapshot: work.readSnapshot,

@@ -11,6 +11,7 @@ package struct OutcomeVersion: Hashable, Sendable {
   /// The number of the last operation that changed the answers' standing.
   let answers: Int
   let revisions: OutcomeRevisions
+  let protocolVersion: UInt16
   /// The sum of the IDs of the agents whose answers the ledger refused.
   var refusalChecksum: UInt64 = 0
   var refusedMessageCount = 0
@@ -37,6 +38,6 @@ extension LiveTables {
     if !dependsOnAgents { visibleRevisions.agents = 0 }
     return OutcomeVersion(
       checksum: questions[Int(question)].checksum, answers: visibleSums(of: question).version,
-      revisions: visibleRevisions)
+      revisions: visibleRevisions, protocolVersion: protocolVersion)
   }
 }

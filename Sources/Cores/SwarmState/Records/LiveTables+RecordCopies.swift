@@ -1,6 +1,6 @@
 package import Operations
 internal import Primitives
-package import Records
+internal import Records
 
 /// The merge of a register into another swarm (R5 of `RecordClock`). A register's state is its live
 /// writes and its context, and a copy is written only if it adds to the target's, so copying ends.
@@ -16,18 +16,6 @@ extension LiveTables {
   /// Returns, for each lane, the last superseded write of a record.
   package func supersededDots(of record: RecordID) -> [RecordDot] {
     (entry(of: record)?.clock.context ?? []).map(dot).sorted()
-  }
-
-  /// Returns the stamps of a record's retained writes from before copies kept their origin.
-  package func earlierWrites(of record: RecordID) -> [OperationStamp] {
-    (entry(of: record)?.history ?? []).map { lanes.expand($0.stamp) }.filter {
-      predatesOrigins($0.time)
-    }
-  }
-
-  /// Whether a write at a time is from before copies kept their origin.
-  package func predatesOrigins(_ time: HybridTime) -> Bool {
-    !activeVersions.isActive(RecordChange.originVersion, at: time)
   }
 
   /// Whether superseded writes of a record may have been pruned.

@@ -114,8 +114,8 @@ extension LiveTables {
     recordStore.duplicates[key] = nil
     replaceStored(old, with: new, of: schema)
     rows += update.duplicates.map(\.removal) + [new]
-    for change in update.counted
-    where activeVersions.isActive(RetentionOperation.purgeVersion, at: change.stamp.time) {
+    for change in update.counted where activeVersions.countsPurgedDuplicates(at: change.stamp.time)
+    {
       let index = recordStore.index(ofRecord: change.name)
       recordStore.records[Int(index)].total? += Int128(change.delta)
       writeRow(of: change.name, at: index, into: &rows)

@@ -147,15 +147,13 @@ struct RetainedWrite {
   let rowDigest: Digest
 }
 
-/// Record history. From protocol version 2, a record retains the rows of its live writes and of the
+/// Record history. A record retains the rows of its live writes and of the
 /// `OperationLimits.supersededWrites` superseded ones with the greatest stamps.
 ///
 /// The set of superseded writes only grows, so a write that drops out of the newest never returns.
 /// The retained rows therefore depend only on the set of operations, not on their order, even if
 /// the node retained all rows until the upgrade.
 extension LiveTables {
-  /// The first protocol version that prunes superseded writes.
-  private static var pruningVersion: UInt16 { 2 }
   /// The maximum number of a record's rows pruned at once: more than one write can supersede, and
   /// few enough for one step.
   private static var pruneBatchMax: Int { 512 }
@@ -170,12 +168,9 @@ extension LiveTables {
     precondition(
       protocolVersion >= self.protocolVersion,
       "rules \(protocolVersion) after \(self.protocolVersion)")
-    if self.protocolVersion < LiveTables.pruningVersion,
-      protocolVersion >= LiveTables.pruningVersion
-    {
-      recordStore.recordsToPrune = recordStore.records.count
-    }
+    let wasPruning = prunesWrites
     self.protocolVersion = protocolVersion
+    if prunesWrites, !wasPruning { recordStore.recordsToPrune = recordStore.records.count }
   }
 
   /// Prunes writes retained from before the upgrade, within `budget`.
@@ -202,7 +197,7 @@ extension LiveTables {
     recordStore.records[Int(index)].history.insert(write, at: position)
     rowHash.replace(nil, with: row.digest)
     rows.append(row)
-    if protocolVersion >= LiveTables.pruningVersion { _ = pruneHistory(of: index, into: &rows) }
+    if prunesWrites { _ = pruneHistory(of: index, into: &rows) }
   }
 
   /// Removes the rows of excess superseded writes, oldest first; returns their number.

@@ -30,15 +30,18 @@ package struct ActiveVersions: Hashable, Sendable {
     self.activations = activations
   }
 
-  /// The version with which every cluster starts.
-  package static let released = ActiveVersions(current: ProtocolVersion.initial, activations: [])
+  /// Creates the versions of a chain that began at `version`.
+  package init(since version: UInt16) {
+    self.init(current: version, activations: [Activation(version: version, time: .zero)])
+  }
+
   /// Every version that this binary knows, active from time zero: for tables without a final state.
   package static let all = ActiveVersions(
     current: ProtocolVersion.latest, activations: [Activation(version: .max, time: .zero)])
 
   /// Whether an operation introduced by a version counts; `nil` while that version is not active.
   package func accepts(_ version: UInt16, at time: HybridTime) -> Bool? {
-    if version <= ProtocolVersion.initial { return true }
+    if Self.isAlwaysActive(version) { return true }
     return activations.first { $0.version >= version }.map { time > $0.time }
   }
 

@@ -12,9 +12,6 @@ extension LiveTables {
     of: DisplacedAnswerRow.self, number: 135, name: "displaced_answer", keyColumnCount: 2,
     residency: .diskOnly, lifetime: .question, isSealed: true)
 
-  /// The first protocol version under which every node keeps displaced answers.
-  private static let displacedAnswerVersion: UInt16 = 7
-
   /// Returns a plain answer's row without the texts that execution never reads. Returns `nil` for
   /// any other row, and for an answer that the live tables may have dropped under an earlier
   /// protocol version.
@@ -23,9 +20,8 @@ extension LiveTables {
     guard row.table == answerSchema.number, !row.isRemoval, !row.field(reasoning).content.isEmpty,
       !Redaction.isErasedAnswer(row),
       row.integer(in: row.field(index)) >> Columns.revealShift == 0,
-      versions.accepts(
-        displacedAnswerVersion,
-        at: HybridTime(raw: UInt64(bitPattern: row.integer(in: row.field(time))))) == true
+      versions.keepsDisplacedAnswers(
+        at: HybridTime(raw: UInt64(bitPattern: row.integer(in: row.field(time)))))
     else { return nil }
     return row.abridged(
       emptying: (row.field(value).content.isEmpty ? reasoning : content)...reasoning)

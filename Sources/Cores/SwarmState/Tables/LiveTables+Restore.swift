@@ -140,12 +140,12 @@ extension LiveTables {
   /// a store.
   package init(restoring source: some RowSource, rowsHash: [UInt8], cachedMax: Int? = nil) throws {
     self.init()
-    activeVersions = .released
+    activeVersions = .unknown
     try source.forEachRow(of: LiveTables.checksumSchema) { row in try restore(row) }
     let hasSums = rowHash.restoredChecksum != nil
     if hasSums, let storedHash = LatticeHash(rowsHash) { self.rowHash.set = storedHash }
     try source.forEachRow(of: HistoryTotalsRow.schema) { try restore($0) }
-    // Tables of format version 9 or earlier do not count their history.
+    // Tables that do not count their history need `scanHistory`.
     let historyCount = restoration.history?.entryCount ?? .max
     let skipsHistory = hasSums && historyCount > (cachedMax ?? .max)
     for schema in LiveTables.storedSchemas where schema.number != LiveTables.checksumSchema.number {

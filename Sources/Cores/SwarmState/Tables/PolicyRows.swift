@@ -40,8 +40,8 @@ extension PolicyRow {
   }
 }
 
-/// A question's words. From protocol version 8 a byte with the policy's flags precedes them, since
-/// a new column would change the hash of every released row.
+/// A question's words. If weights are bounded, a byte with the policy's flags precedes them,
+/// since a new column would change the hash of every released row.
 private struct RulesColumn {
   var policy = QuestionPolicy()
   var words: QuestionWords

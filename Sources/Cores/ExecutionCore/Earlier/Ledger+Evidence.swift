@@ -5,8 +5,17 @@ internal import SwarmState
 /// Reputation under protocol versions 1 and 2, used instead of the live tables' scores: decaying
 /// evidence, to which consensus also contributes.
 extension Ledger {
+  /// Ends the answer window or a debate round of a question that is due.
+  mutating func closeByEvidence(_ index: Int) {
+    let outcome = outcomeByEvidence(questions[index])
+    questions[index].lifecycle.end(at: timestamp, with: outcome, under: protocolVersion)
+    emitEnd(of: index, with: outcome)
+    if questions[index].lifecycle.isOver { learnFromConsensus(on: questions[index]) }
+    settle(index)
+  }
+
   /// Returns a question's outcome, weighted by the evidence in the agents' accounts.
-  func outcomeByEvidence(_ state: QuestionState) -> TentativeOutcome {
+  private func outcomeByEvidence(_ state: QuestionState) -> TentativeOutcome {
     let weighed = state.answers.map { answer in
       let account = account(answer.agent)
       let right = UInt32((account?.right ?? 0) >> 16)
@@ -18,7 +27,7 @@ extension Ledger {
   }
 
   /// Treats a clear consensus as ground truth, at up to half strength.
-  mutating func learnFromConsensus(on state: QuestionState) {
+  private mutating func learnFromConsensus(on state: QuestionState) {
     let margin = Int64(state.lifecycle.marginMillionths)
     guard state.lifecycle.phase == .consensus, margin >= 200_000 else { return }
     learn(from: state, strength: (margin << 15) / 1_000_000, resolver: nil)

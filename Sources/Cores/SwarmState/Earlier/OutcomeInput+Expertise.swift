@@ -50,36 +50,6 @@ extension OutcomeInput {
       similarity: Array(similarity))
   }
 
-  /// Merges equivalent texts. Returns each one's similarity to its group's representative, in
-  /// millionths; empty unless the question asks for text.
-  func group(_ castVotes: inout [CastVote], by texts: [AnswerKey: TextFeatures]?) -> [UInt32] {
-    guard let texts else { return [] }
-    let groups = TextGroups(castVotes.map(\.key), texts)
-    let similarity = castVotes.map { groups.similarityMillionths(of: $0.key) }
-    for index in castVotes.indices {
-      castVotes[index].key = groups.centre(of: castVotes[index].key)
-    }
-    return similarity
-  }
-
-  /// Returns the first answers, followed by every agent's final vote if there was a debate.
-  func castVotes(in counted: CountedAnswers) -> [CastVote] {
-    let firstVotes = counted.list.enumerated().map {
-      CastVote(agent: $1.agent, key: $1.key, spelling: $1.spelling, answer: $0, words: $1.words)
-    }
-    let finalVotes = debateVotes(in: counted)
-    if finalVotes.isEmpty { return firstVotes }
-    // Used only for lookup.
-    var byAgent: [UInt32: CastVote] = [:]
-    for finalVote in finalVotes { byAgent[finalVote.agent] = finalVote }
-    let updatedVotes = firstVotes.map { vote in
-      guard var finalVote = byAgent.removeValue(forKey: vote.agent) else { return vote }
-      finalVote.answer = vote.answer
-      return finalVote
-    }
-    return firstVotes + updatedVotes + finalVotes.filter { byAgent[$0.agent] != nil }
-  }
-
   /// Tallies a slice of the votes; `groupIndices` and `keys` cover all votes.
   private func tally(
     of castVotes: ArraySlice<CastVote>, in counted: CountedAnswers, _ groupIndices: [Int],
@@ -126,49 +96,6 @@ extension OutcomeInput {
     return weights.map { total.dividingFullWidth($0.multipliedFullWidth(by: 1 << 16)).quotient }
   }
 
-  /// Returns the agents' owners (the nodes where they registered), numbered by first appearance.
-  func owners(of agents: [UInt32]) -> [Int] {
-    var numbers: [UInt32: Int] = [:]
-    return agents.map { agent in
-      let owner = owner(of: agent)
-      let number = numbers[owner] ?? numbers.count
-      numbers[owner] = number
-      return number
-    }
-  }
-
-  /// Whether confusion matrices exist: only for questions whose choices recur.
-  var hasTables: Bool { posted.terms?.isRecurring == true && posted.list != nil }
-
-  func choice(of key: AnswerKey) -> Int {
-    guard let choice = posted.choiceKeys.firstIndex(of: key) else {
-      preconditionFailure("I3: a counted answer is not one of the choices")
-    }
-    return choice
-  }
-
-  /// Returns an agent's track record on other questions.
-  func record(of vote: CastVote, in counted: CountedAnswers) -> AgentRecord {
-    var record =
-      finalRecords.record(of: agents[Int(vote.agent)].agent, in: posted.category)
-      ?? statistics.record(of: vote.agent, in: posted.category)
-    guard let ownSample = sample(by: vote, in: counted) else { return record }
-    let wrongAnswers = record.answers - record.correctAnswers
-    // After a rival ground truth, the ledger may have graded the answer otherwise.
-    guard (ownSample.isCorrect ? record.correctAnswers : wrongAnswers) > 0 else { return record }
-    let error = ErrorSketch.hash(question: question.high, answer: ownSample.key.high)
-    record.count(error: ownSample.isCorrect ? nil : error, times: -1)
-    return record
-  }
-
-  /// Returns the accuracy sample from an agent's first answer, if its track record has one.
-  func sample(by vote: CastVote, in counted: CountedAnswers) -> AccuracySample? {
-    if !isVerifiedInLedger, finalRecords.hasDiverged(agents[Int(vote.agent)].agent) { return nil }
-    return vote.answer.flatMap {
-      counted.list[$0].standing.sample(counted.list[$0].key, under: accuracyUpdate)
-    }
-  }
-
   /// Returns the voters' and the pooled confusion matrices, from other questions with these
   /// choices.
   private func tables(for castVotes: ArraySlice<CastVote>, in counted: CountedAnswers)
@@ -202,29 +129,6 @@ extension OutcomeInput {
     }
   }
 
-  /// One agent's record on other questions with the same choices; `nil` if there is none.
-  func table(of vote: CastVote, in counted: CountedAnswers) -> [UInt32]? {
-    let agent = agents[Int(vote.agent)].agent
-    let matrix =
-      finalRecords.hasDiverged(agent)
-      ? posted.list.flatMap { finalRecords.table(of: agent, for: $0) }
-      : liveList?.matrices[vote.agent]?.cells
-    guard var cells = matrix else { return nil }
-    if let cell = cell(of: sample(by: vote, in: counted)) { cells[cell] = cells[cell].lessOne() }
-    return cells
-  }
-
-  /// The live statistics of the question's list of choices, if it has any.
-  private var liveList: AccuracyStatistics.ChoiceList? {
-    guard let list, list < statistics.lists.count else { return nil }
-    return statistics.lists[Int(list)]
-  }
-
-  /// Returns the matrix cell of an answer to this question, if it has ground truth.
-  private func cell(of sample: AccuracySample?) -> Int? {
-    sample.map { Int($0.update.truth) * posted.choiceKeys.count + choice(of: $0.key) }
-  }
-
   /// Returns the blend of the two estimates for an outcome's groups; `nil` without matrices.
   private func blend(_ decision: Decision, of outcome: TentativeOutcome) -> OutcomeBlend? {
     guard let byTables = decision.byTables else { return nil }
@@ -233,28 +137,16 @@ extension OutcomeInput {
       byRecords: choices.map { decision.byRecords[$0] }, byTables: choices.map { byTables[$0] },
       weightOfTables: decision.weightOfTables)
   }
-}
 
-// MARK: - Early decision
-
-extension OutcomeInput {
-  /// Whether the leading answer wins a quorum question however the missing delegates answer.
-  ///
-  /// Assumes that all of them dissent, and that every dissenter has its maximum possible weight.
-  func isSettled(_ explanation: ExplainedOutcome, _ counted: CountedAnswers) -> Bool {
-    let outcome = explanation.outcome.outcome
-    guard requiresQuorum, outcome.state == .decided,
-      let leader = outcome.groups.first
-    else { return false }
-    let missing = missingDelegates
-    if missing.isEmpty { return true }
-    if posted.terms?.policy != nil {
-      return isSettledByVote(explanation, counted, missing: missing)
-    }
+  /// Whether the leader wins even if all missing delegates dissent, and every dissenter has its
+  /// maximum possible weight.
+  func isSettledByExpertise(
+    _ explanation: ExplainedOutcome, _ counted: CountedAnswers, missing: [UInt32]
+  ) -> Bool {
     let weights = explanation.reasons.map { $0.weight.raw >> 6 }
     let isByEqualVotes = !weights.contains { $0 > 0 }
     // order: an array parallel to the answers, not a hash table.
-    let areAgreeing = explanation.keys.map { $0 == leader.key }
+    let areAgreeing = explanation.keys.map { $0 == explanation.outcome.outcome.groups.first?.key }
     let agreeing = counted.list.indices.filter { areAgreeing[$0] }
     let dissenters = counted.list.indices.filter { !areAgreeing[$0] }
     let opponents = dissenters.map { counted.list[$0].agent } + missing
