@@ -92,6 +92,7 @@ PHASES = [
         Stage("workers", f"{SUITE} workers", "{} Quick Notebook"),
         Stage("shared-state", f"{SUITE} shared_state", "{} Swarms Leases"),
         Stage("signed", f"{SUITE} signed", "{} Vectors Questions Manual"),
+        Stage("upgrade", f"{SUITE} upgrade", SAME),
         Stage("growth", 'Tests/Hosts/growth.sh "$PROGRAM"', SAME),
         Stage("fleet", 'Tests/Hosts/fleet.sh "$PROGRAM"',
               "{} Group.test_five_hosts_join_at_once_from_one_file_and_one_returns_without_its_disk"),

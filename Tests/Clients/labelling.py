@@ -6,11 +6,9 @@
 import csv
 import io
 import json
-import os
 import subprocess
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from unittest import mock
 
 from local_cluster import HTTP, PROGRAM, eventually
 from mock_models import Models
@@ -163,26 +161,6 @@ class Rows(Case):
         self.expect_truth("1", ["3"], ["ada"])
         self.post(path, {"value": 2, "replaces": 1}).raise_for_status()
         self.expect_truth("2", ["3", "1"], ["bob", "cyd"])
-
-
-class Upgrade(Case):
-    def test_new_fields_wait_for_the_upgrade_and_an_old_truth_is_corrected(self):
-        with mock.patch.dict(os.environ, SWARMORACLE_RULES="8"):
-            self.start("1")
-        self.populate()
-        question = self.client("judge").questions.ask("Which is it?").id
-        self.client("ada").answers.submit(question, value="this")
-        self.post(f"/questions/{question}/resolve?consistency=final", {"value": "that"}).raise_for_status()
-        requests = [
-            ("/questions", {"text": LONG}), ("/questions", {"text": "Tagged?", "tags": ["job"]}),
-            (f"/questions/{question}/resolve", {"value": "this", "replaces": "that"}),
-        ]
-        self.assertEqual([self.post(*request).status_code for request in requests], [503] * 3)
-        self.tool("cluster stop 1")
-        self.tool("cluster start 1")
-        for request in requests:
-            eventually(lambda request=request: self.post(*request).is_success)
-        self.assertEqual(self.client("ada").agents.get(self.ids["ada"]).score.correct, 1)
 
 
 class Command(Case):

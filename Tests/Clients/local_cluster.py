@@ -10,6 +10,7 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import httpx2
 import tested_swarm
@@ -17,6 +18,8 @@ from ports import reserve_base_port
 
 PROGRAM = os.path.realpath(sys.argv.pop(1))
 HTTP = httpx2.Client(timeout=60, trust_env=False)
+# The protocol version from which an upgrade can roll.
+PREVIOUS_VERSION = 9
 
 
 def eventually(probe, seconds=90, ignoring=()):
@@ -41,6 +44,17 @@ def run_cluster(directory, *arguments):
     done = subprocess.run(command, capture_output=True, text=True, timeout=300)
     assert done.returncode == 0, f"cluster {arguments}: {done.stdout}{done.stderr}"
     return json.loads((directory / "cluster.json").read_text())["nodes"]
+
+
+@contextlib.contextmanager
+def previous_release():
+    """Makes new nodes run the executable in PREVIOUS, or else this one at PREVIOUS_VERSION. Yields the executable."""
+    if previous := os.environ.get("PREVIOUS"):
+        patch = mock.patch(f"{__name__}.PROGRAM", os.path.realpath(previous))
+    else:
+        patch = mock.patch.dict(os.environ, SWARMORACLE_RULES=str(PREVIOUS_VERSION))
+    with patch:
+        yield PROGRAM
 
 
 @contextlib.contextmanager

@@ -135,7 +135,8 @@ class Readers(unittest.TestCase):
         main, team = operator(), create("team")
         for admin in main, team:
             admin.must("PUT", "/kv/k", {"value": "kept"})
-        readers = [main.agent(readOnly=True), team.agent(readOnly=True), team.agent(capabilities=[])]
+        kinds = {"readOnly": True}, {"capabilities": []}
+        readers = [admin.agent(**rights) for admin in (main, team) for rights in kinds]
         for reader in readers:
             self.assert_only_reads(reader)
         readers = [reader.rotate() for reader in readers]
@@ -148,9 +149,6 @@ class Readers(unittest.TestCase):
             eventually(lambda reader=reader: reader.status("GET", "/kv/k") == 200)
             self.assert_only_reads(reader)
             reader.must("DELETE", "/sessions")
-
-    def test_an_agent_of_main_writes_keys_without_capabilities(self):
-        operator().agent(capabilities=[]).must("PUT", "/kv/released", {"value": "v"})
 
 
 class Peerings(unittest.TestCase):

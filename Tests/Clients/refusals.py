@@ -3,12 +3,10 @@
     Tests/Clients/suite.sh EXECUTABLE refusals [TEST...]
 """
 
-import os
 import unittest
 from collections import Counter
-from unittest import mock
 
-from local_cluster import HTTP, eventually
+from local_cluster import eventually
 from recovery import RecoveryCase
 from swarmoracle import SwarmOracle, SwarmOracleError
 
@@ -81,17 +79,6 @@ class Case(RecoveryCase):
     def restart(self):
         self.tool("cluster down")
         self.start("")
-
-    def await_version(self, version=None):
-        """Waits until a protocol version is in force, by default the latest."""
-
-        def is_in_force(api):
-            headers = {"Authorization": f"Bearer {(self.home / 'swarm/operator.token').read_text().strip()}"}
-            versions = HTTP.get(f"{api}/v1/control", headers=headers).json()["rules"]
-            return versions["inForce"] == (version or versions["known"])
-
-        for api in self.apis:
-            eventually(lambda api=api: is_in_force(api))
 
     def figures(self, node):
         """Returns everything that a node reports about the question's answers."""
@@ -176,15 +163,10 @@ class Refusals(Case):
         self.refuse_answers()
         self.check_figures()
 
-    def test_refusals_from_protocol_version_6_are_left_out_after_an_upgrade(self):
-        with mock.patch.dict(os.environ, SWARMORACLE_RULES="6"):
-            self.start("4")
-        self.await_version(6)
-        # Only its deadline ends a question in this version.
+    def test_a_question_that_ends_at_its_deadline_leaves_them_out(self):
+        self.start("4")
         self.populate(deadline_seconds=20)
         self.refuse_answers(closes_early=False)
-        self.restart()
-        self.await_version()
         self.check_figures()
 
     def test_of_two_answers_of_an_agent_the_accepted_one_counts_although_it_is_later(self):
@@ -203,7 +185,7 @@ class RetriedAsks(Case):
         ask = {"type": "boolean", "deadline_seconds": 6, "idempotency_key": "once"}
         self.tool(f"cluster partition 1,2,3/{ISOLATED} --wait")
         self.question = self.client("asker", ISOLATED).questions.ask("Retried?", consistency="local", **ask).id
-        eventually(lambda: self.read(f"/questions/{self.question}", ISOLATED)["status"] != "OPEN")
+        eventually(lambda: self.read(f"/questions/{self.question}", ISOLATED)["phase"] != "OPEN")
         retry = self.client("asker").questions.ask("Retried?", consistency="final", **ask)
         self.assertEqual(retry.id, self.question)
         for name in ACCEPTED:
@@ -227,19 +209,6 @@ class RetriedAsks(Case):
             eventually(lambda node=node: self.answers_counted(node) == [1, 1])
             self.assertEqual(self.read(f"/questions/{self.question}", node)["deadline"], self.deadline)
 
-    def retry_ask_in_version_8(self):
-        previous = os.environ.get("PREVIOUS")
-        with (
-            mock.patch("local_cluster.PROGRAM", os.path.realpath(previous))
-            if previous
-            else mock.patch.dict(os.environ, SWARMORACLE_RULES="8")
-        ):
-            self.start("4")
-        self.await_version(8)
-        self.populate()
-        self.retry_ask()
-        self.assertEqual(self.answers_counted(1), [0, 0])
-
     def test_reads_and_events_have_the_accepted_copy_with_closed_access(self):
         self.start("4 --encrypt")
         self.tool("operator rotate-token --access closed --dir swarm")
@@ -251,16 +220,12 @@ class RetriedAsks(Case):
         with self.client("first").events("questions", after="0", seconds=30) as replayed:
             self.assertEqual(self.announced_deadlines(replayed), [self.deadline] * 2)
 
-    def test_an_upgrade_replaces_the_refused_copy(self):
-        self.retry_ask_in_version_8()
+    def test_a_restart_and_a_restore_keep_the_accepted_copy(self):
+        self.start("4")
+        self.populate()
+        self.retry_ask()
         self.restart()
-        self.await_version()
         self.check_accepted_ask()
-        self.restart()
-        self.check_accepted_ask()
-
-    def test_a_restore_from_before_the_upgrade_replaces_it_too(self):
-        self.retry_ask_in_version_8()
         self.tool("backup create swarm/node-1 --to archives")
         self.tool("cluster down")
         self.start("2 --from archives", "new")

@@ -2,16 +2,14 @@
 
     [PREVIOUS=EXECUTABLE] Tests/Clients/suite.sh EXECUTABLE respondents [CLASS...]
 
-PREVIOUS is a release with protocol version 8. Without it, this release is limited to that version.
+PREVIOUS is the previous release. Without it, this release is limited to the previous protocol version.
 """
 
-import os
 import re
 import unittest
 from concurrent.futures import ThreadPoolExecutor
-from unittest import mock
 
-from local_cluster import HTTP, eventually
+from local_cluster import HTTP, PREVIOUS_VERSION, eventually, previous_release
 from recovery import RecoveryCase
 from swarmoracle import SwarmOracle, SwarmOracleError
 
@@ -244,15 +242,6 @@ class Restore(Case):
 
 
 class Upgrade(Case):
-    def start_previous(self):
-        if "PREVIOUS" in os.environ:
-            with mock.patch("local_cluster.PROGRAM", os.path.realpath(os.environ["PREVIOUS"])):
-                self.start("4")
-        else:
-            with mock.patch.dict(os.environ, SWARMORACLE_RULES="8"):
-                self.start("4")
-        self.await_version(8)
-
     def await_version(self, version):
         for api in self.apis:
             eventually(lambda api=api: HTTP.get(f"{api}/v1/control").json()["rules"]["inForce"] >= version)
@@ -261,22 +250,19 @@ class Upgrade(Case):
         self.tool(f"cluster stop {node}")
         self.tool(f"cluster start {node}")
 
-    def test_workers_serve_during_a_rolling_upgrade_and_respondents_wait_for_its_end(self):
+    def test_workers_serve_during_a_rolling_upgrade(self):
         def ask(**options):
             return self.ask(respondents=[], close_after_answers=2, minimum_answers=2, **options)
 
-        self.start_previous()
+        with previous_release():
+            self.start("4")
+        self.await_version(PREVIOUS_VERSION)
         self.populate()
         early, late, debated = ask(), ask(category="creative"), ask(category="creative", rounds=1)
         for name, value in zip(RESPONDENTS, "ab", strict=True):
             self.answer(name, debated, value)
         for node in 1, 2, 3:
             self.upgrade(node)
-            headers = {"Authorization": f"Bearer {self.tokens['asker']}"}
-            body = {"text": "Which is it?", "respondents": [self.ids["first"]]}
-            refusal = HTTP.post(f"{self.apis[0]}/v1/questions", json=body, headers=headers)
-            self.assertEqual(refusal.status_code, 503, refusal.text)
-            self.assertIn("all nodes run version 0.10.0", refusal.json()["detail"])
             first, second = (
                 self.client(name, node).serve(lambda _: "a", categories=["factual"], background=True)
                 for name in RESPONDENTS
@@ -285,9 +271,9 @@ class Upgrade(Case):
                 for question in early, ask():
                     self.expect_outcome(question)
         self.upgrade(4)
-        self.await_version(9)
+        self.await_version(PREVIOUS_VERSION + 1)
 
-        named = eventually(self.ask, ignoring=SwarmOracleError)
+        named = self.ask()
         owed = [(late, 0), (debated, 1), (named, 0)]
         self.expect_work(first=owed, second=owed, outsider=[(late, 0)])
         with self.serve("first", 4), self.serve("second", 1):

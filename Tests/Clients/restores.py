@@ -4,15 +4,13 @@
 """
 
 import json
-import os
 import secrets
 import shutil
 import unittest
 from datetime import UTC, datetime
-from unittest import mock
 
 import httpx2
-from local_cluster import HTTP, eventually
+from local_cluster import HTTP, eventually, previous_release
 from recovery import RecoveryCase
 
 
@@ -225,9 +223,9 @@ class Settings(RestoreCase):
     """`ReloadTests` has every setting and command; this follows a swarm's settings through real files."""
 
     def test_the_settings_of_an_upgraded_swarm_survive_a_snapshot_and_two_restores(self):
-        with mock.patch.dict(os.environ, SWARMORACLE_RULES="7"):
+        with previous_release():
             self.start("1")
-        self.tool("swarm create orders")
+            self.tool("swarm create orders")
         self.tool("cluster down")
         self.start("")
         admin = self.admin("orders")

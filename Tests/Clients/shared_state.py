@@ -7,7 +7,6 @@ import time
 import unittest
 import warnings
 from concurrent.futures import ThreadPoolExecutor
-from unittest import mock
 
 import swarmoracle
 from local_cluster import PROGRAM, eventually
@@ -108,82 +107,6 @@ class Swarms(Case):
         with self.assertRaises(swarmoracle.SwarmFull):
             for key in range(100):
                 agent.records.put("c", str(key), 1)
-
-
-class Upgrade(unittest.TestCase):
-    """Copies that were made under protocol version 7, which have no origin."""
-
-    def setUp(self):
-        with mock.patch.dict(os.environ, SWARMORACLE_RULES="7"):
-            self.cluster = self.enterContext(swarmoracle.local(1, executable=PROGRAM))
-        self.agents = {}
-        for name in "abc":
-            self.cluster.run("swarm", "create", name)
-            self.agents[name] = self.cluster.agent("writer", swarm=name)
-            self.agents[name].collections.define("c", "siblings")
-        for name, other in itertools.permutations("abc", 2):
-            copier = self.cluster.agent(f"copier of {other}", swarm=name).agents.get("me").id
-            self.cluster.run("swarm", "peer", name, other, "--send", "sync", "--accept", "sync", "--agent", copier)
-
-    def upgrade(self):
-        self.cluster.kill(1)
-        self.cluster.start(1)
-        for agent in self.agents.values():
-            eventually(agent.memories.refresh, ignoring=SwarmOracleError)
-
-    def sync(self, *rounds):
-        """The routes of one round run concurrently."""
-        for routes in rounds:
-            queues = [(self.agents[source].queue, target) for source, target in routes.split()]
-            sent = [(queue, queue.send(target, "sync", {"collection": "c"}).id) for queue, target in queues]
-            eventually(lambda sent=sent: all(queue.get(message).state == "done" for queue, message in sent))
-
-    def put(self, name, **values):
-        for key, value in values.items():
-            self.agents[name].records.put("c", key, value)
-
-    def values(self, key):
-        return [[write.value for write in agent.records.get("c", key).writes] for agent in self.agents.values()]
-
-    def test_a_chain_keeps_its_values_and_overwrites(self):
-        self.put("a", same=1, own=1, later=1, pruned=1)
-        self.sync("ab", "bc")
-        self.put("c", own=2)
-        self.upgrade()
-        self.put("a", later=2)
-        for value in range(40):
-            self.put("a", pruned=value)
-        self.sync("ab", "bc", "ab bc")
-        self.assertEqual(self.values("own"), [[1], [1], [2]])
-        self.sync("ca", "ab", "ba bc cb")
-        for key, value in dict(same=1, own=2, later=2, pruned=39).items():
-            self.assertEqual(self.values(key), [[value]] * 3, key)
-
-    def test_a_new_route_returns_no_overwritten_value(self):
-        self.put("a", direct=1, pruned=1, same=1)
-        self.sync("ab")
-        self.upgrade()
-        for value in range(2, 30):
-            self.put("a", pruned=value)
-        self.put("a", direct=2)
-        for routes in ("bc", "ca"), ("ba",), ("ab", "bc"):
-            self.sync(*routes)
-            self.assertEqual([self.values(key)[0] for key in ("direct", "pruned")], [[2], [29]], routes)
-        self.sync("ba", "ab", "bc")
-        self.assertEqual([self.values(key) for key in ("direct", "same")], [[[2]] * 3, [[1]] * 3])
-
-    def test_a_cycle_loses_no_record(self):
-        everywhere = "ab bc ca ba"
-        for key in "klm":
-            self.put("a", **{key: 1})
-            self.sync("ab ba", everywhere)
-        self.upgrade()
-        self.sync("ab ba", *[everywhere] * 4)
-        for key in "klm":
-            self.assertEqual([set(values) for values in self.values(key)], [{1}] * 3)
-        self.put("c", k=2, l=2, m=2)
-        self.sync("ca", "ab", everywhere)
-        self.assertEqual([self.values(key) for key in "klm"], [[[2]] * 3] * 3)
 
 
 def step(versions, operation):

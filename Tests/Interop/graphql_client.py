@@ -27,7 +27,7 @@ DOCUMENTS = [
        fragment G on Answer { agent { id ...H } value }
        fragment H on Agent { name score { correct } }""",
     """query ($f: QuestionFilters, $p: Pagination) { a: questions(filters: $f, pagination: $p) {
-       nodes { id } } b: questions(filters: {status: OPEN, category: factual}) {
+       nodes { id } } b: questions(filters: {phase: OPEN, category: factual}) {
        nodes { id ... on Question { text } } pageInfo { endCursor } } }""",
     """mutation { submitAnswer(questionId: 5, body: {value: "v", confidence: 1}) { question }
        postQuestion(body: {text: "t", choices: ["a", "b"]}, consistency: quorum) { id } }""",

@@ -67,7 +67,7 @@ async def use(client, name):
         heard.append((done, total, message))
 
     outcome = await call(client, "await_outcome", progress, question=question)
-    while outcome["status"] == "OPEN":
+    while outcome["phase"] == "OPEN":
         outcome = await call(client, "await_outcome", question=question)
     assert outcome["winner"] == "Canberra", outcome
     assert heard, "no progress was told"
