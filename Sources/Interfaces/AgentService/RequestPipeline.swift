@@ -12,8 +12,8 @@ internal import SwarmState
 /// The enforcement of `EndpointPolicy`, which every authenticated request of any protocol passes.
 ///
 /// ```
-/// scope (403) ─ availability (503) ─ read-only node (421) ─ rights (403) ─ stalled disk (503)
-///   ─ priority and quota (503, 507) ─ finality (503) ─ handler ─ audit
+/// scope (403) ─ availability (503) ─ read-only node (421) ─ rights (403) ─ protocol version (503)
+///   ─ stalled disk (503) ─ priority and quota (503, 507) ─ finality (503) ─ handler ─ audit
 /// ```
 package struct RequestPipeline: EndpointCaller {
   let service: AgentService
@@ -26,7 +26,7 @@ package struct RequestPipeline: EndpointCaller {
   {
     try check(endpoint, context, values)
     // The control plane has its own deadlines, and does not depend on a follower's disk.
-    if endpoint.kind == .command || endpoint.kind == .control {
+    if endpoint.usesControlPlane {
       return try admit(endpoint, context, values)
     }
     return try DiskDeadline(context, isWrite: endpoint.acceptsIdempotencyKey, on: backend).run {
@@ -37,17 +37,30 @@ package struct RequestPipeline: EndpointCaller {
   package func call<Handler: SwarmHandler, Input, Result>(
     _ endpoint: TypedEndpoint<Handler, Input, Result>, _ input: Input, on handler: Handler
   ) throws(APIProblem) -> Deferred<Result> {
+    try call(endpoint, input, FieldValues(), on: handler)
+  }
+
+  package func call<Handler: SwarmHandler, Input, Result>(
+    _ endpoint: TypedEndpoint<Handler, Input, Result>, values: FieldValues, on handler: Handler
+  ) throws(APIProblem) -> Deferred<Result> {
+    try call(endpoint, Input(values), values, on: handler)
+  }
+
+  private func call<Handler: SwarmHandler, Input, Result>(
+    _ endpoint: TypedEndpoint<Handler, Input, Result>, _ input: Input, _ values: FieldValues,
+    on handler: Handler
+  ) throws(APIProblem) -> Deferred<Result> {
     try endpoint.call(input) { (caller: (service: AgentService, context: RequestContext)) in
       var handler = handler
       handler.context = caller.context
       return handler
     } through: { erased throws(APIProblem) in
-      try run(erased, handler.context, FieldValues())
+      try run(erased, handler.context, values)
     }
   }
 
-  /// Applies the checks up to and including rights. Streams have no handler, so they run only these
-  /// checks.
+  /// Applies the checks up to and including the protocol version. Streams have no handler, so they
+  /// run only these checks.
   package func check(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem)
   {
@@ -57,7 +70,16 @@ package struct RequestPipeline: EndpointCaller {
         .forbidden, "\(endpoint.name) is an operation of the cluster; call it without a swarm")
     }
     if policy.availability == .swarm { try service.shared.requireSwarm() }
-    if context.isInternal { return }
+    if !context.isInternal { try authorize(endpoint, policy, context) }
+    // The control plane serves while a swarm replays its ledger under an earlier version.
+    let version =
+      endpoint.usesControlPlane ? backend.controlPlane.commandVersion : backend.protocolVersion
+    if let gate = endpoint.closedGate(for: values, under: version) { throw gate.problem }
+  }
+
+  private func authorize(
+    _ endpoint: ServiceEndpoint, _ policy: EndpointPolicy, _ context: RequestContext
+  ) throws(APIProblem) {
     if endpoint.isWrite, let node = context.readOnlyOrigin ?? service.entryPolicy.readOnlyNode {
       throw APIProblem(
         readOnlyAt: node,
@@ -72,9 +94,7 @@ package struct RequestPipeline: EndpointCaller {
     guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
     if let refusal = service.shared.access.refusal(ofGone: agent.agent) { throw refusal }
-    // For compatibility with earlier releases, agents without capabilities may write in `main`.
-    if policy.right == .write,
-      agent.capabilities.contains(.readOnly) || agent.capabilities.isEmpty && backend.swarmID != nil
+    if policy.right == .write, agent.capabilities.contains(.readOnly) || agent.capabilities.isEmpty
     {
       throw APIProblem(
         .forbidden, "agent \(agent.agent) can only read; use an agent that has a capability")
@@ -138,4 +158,8 @@ package struct RequestPipeline: EndpointCaller {
     if let path = endpoint.binding?.path, !path.hasPrefix("/v1/questions/") { return nil }
     return context.pathParameters.first.flatMap { QuestionID(text: $0) }
   }
+}
+
+extension ServiceEndpoint {
+  fileprivate var usesControlPlane: Bool { kind == .command || kind == .control }
 }

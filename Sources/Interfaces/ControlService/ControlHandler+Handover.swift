@@ -1,6 +1,5 @@
 internal import SwarmBackend
 internal import ControlCore
-internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
@@ -30,14 +29,6 @@ extension ControlHandler {
     return try state.then { state throws(APIProblem) in
       switch state {
       case .complete: return .now(())
-      case .unsupported:
-        throw APIProblem(
-          .notReady,
-          "the node is the only replica of a space, and handover on removal requires version"
-            + " \(ProtocolVersion.firstRelease(supporting: SpaceKey.protocolVersion))"
-            + " on all nodes; upgrade them, or"
-            + " make it an edge node and wait until its memories are fully replicated",
-          retryAfterSeconds: 60)
       case .pending where role != "edge":
         let commandID: Identifier<ControlIdempotency>? = context.commandID.map {
           RequestContext.identifier(for: "handover", scope: $0.bytes, kind: 4)

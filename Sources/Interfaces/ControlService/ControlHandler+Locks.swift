@@ -158,8 +158,7 @@ extension ControlHandler {
       name: try context.controlName(), lease: try Self.required(request.lease),
       deadline: context.start + .milliseconds(UInt64(milliseconds)))
     return try order(acquireCommand(claim, milliseconds)).then { result throws(APIProblem) in
-      guard context.options.idempotencyKey != nil, backend.commandVersion >= 2,
-        case .lockQueued = result.outcome
+      guard context.options.idempotencyKey != nil, case .lockQueued = result.outcome
       else { return try handle(result, claim) }
       // The idempotency key may replay the result of an earlier client, whose wait ends because it
       // disconnected. So this request starts its own wait.
@@ -175,8 +174,8 @@ extension ControlHandler {
 
   /// Returns the command that acquires a lock, waiting up to `milliseconds`.
   private func acquireCommand(_ claim: Claim, _ milliseconds: UInt32) -> ControlOperation {
-    guard backend.commandVersion >= 2, milliseconds > 0 else {
-      return .acquireLock(name: claim.name, lease: claim.lease, wait: milliseconds > 0)
+    guard milliseconds > 0 else {
+      return .acquireLock(name: claim.name, lease: claim.lease, wait: false)
     }
     return .awaitLock(name: claim.name, lease: claim.lease, milliseconds: milliseconds)
   }
@@ -232,12 +231,8 @@ extension ControlHandler {
     _ claim: Claim, wait: UInt64, isAbandoned: Bool
   ) throws(APIProblem) -> Deferred<Ordered<HeldLock>> {
     let deadline = clock.now + .milliseconds(UInt64(context.options.timeoutMilliseconds))
-    let command: ControlOperation =
-      if backend.commandVersion >= 2 {
-        .endWait(name: claim.name, lease: claim.lease, wait: wait, isAbandoned: isAbandoned)
-      } else {
-        .cancelWait(name: claim.name, lease: claim.lease)
-      }
+    let command = ControlOperation.endWait(
+      name: claim.name, lease: claim.lease, wait: wait, isAbandoned: isAbandoned)
     let reply = request { .submit($0, command, idempotencyKey: nil, deadline: deadline) }
     return try reply.map { reply throws(APIProblem) in
       // If the command was not committed, the lease may still be queued, so the outcome is unknown.

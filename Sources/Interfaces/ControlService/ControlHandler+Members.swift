@@ -12,7 +12,7 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "setMemberRole", .init(.put, "/v1/members/{nodeId}/role", sdk: "members.setRole"),
       "Sets a node's role.", .operator_, .command,
-      policy: .command(needing: .node, scope: .cluster, audit: .body),
+      policy: .command(needing: .node, scope: .cluster, audit: .body).underAnyVersion,
       problems: [
         .memberRemoved, .lastVoter, .votersMissing, .limitReached, .notReady, .hostsSwarms,
       ],
@@ -20,13 +20,13 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "removeMember", .init(.delete, "/v1/members/{nodeId}", sdk: "members.remove"),
       "Removes a node from the cluster until it is restored.", .operator_, .command,
-      policy: .command(needing: .node, scope: .cluster, audit: .body),
+      policy: .command(needing: .node, scope: .cluster, audit: .body).underAnyVersion,
       problems: [.lastVoter, .votersMissing, .limitReached, .notReady, .hostsSwarms],
       ControlHandler.removeMember),
     Endpoint(
       "restoreMember", .init(.post, "/v1/members/{nodeId}/restore", sdk: "members.restore"),
       "Restores a removed node.", .operator_, .command,
-      policy: .command(needing: .node, scope: .cluster, audit: .body),
+      policy: .command(needing: .node, scope: .cluster, audit: .body).underAnyVersion,
       problems: [.lastVoter, .votersMissing, .limitReached], ControlHandler.restoreMember),
   ]
 }

@@ -116,9 +116,7 @@ extension ControlHandler {
     until deadline: Instant
   ) throws(APIProblem) -> Deferred<ControlResult> {
     var operation = operation
-    if let agent = context.credentials.agent?.agent, operation.subjects != nil,
-      backend.commandVersion >= ControlOperation.accessVersion
-    {
+    if let agent = context.credentials.agent?.agent, operation.subjects != nil {
       operation = .asAgent(agent, operation)
     }
     let reply = request { [operation] in

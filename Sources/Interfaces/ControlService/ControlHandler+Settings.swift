@@ -56,13 +56,9 @@ private struct SettingsView: DescribedObject {
       "settings",
       of: ControlSetting.clientVisible.map { setting in
         guard let keywords = setting.valueNames else {
-          // Optional, since released nodes lack it.
-          if [.swarmsMax, .retentionSeconds, .failureTolerance].contains(setting) {
-            return Property(optional: setting.name) { $0.settings[setting] }
-          }
           return Property(setting.name) { $0.settings[setting] }
         }
-        return Property(optional: setting.name, as: .choice(keywords)) {
+        return Property(setting.name, as: .choice(keywords)) {
           keywords[Int($0.settings[setting])]
         }
       } + [
@@ -128,7 +124,6 @@ extension ControlHandler {
     guard plane.access.swarmID == nil || operation.isScopable else {
       throw APIProblem(.forbidden, "\(name) is a setting of the cluster; use /v1/settings")
     }
-    try clock.requireVersion(operation.requiredVersion, "\(name) can be set")
     return try order(operation) { _ in ChangedSetting(name: name, value: value) }
   }
 

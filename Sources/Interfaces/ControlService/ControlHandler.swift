@@ -16,6 +16,9 @@ package struct ControlHandler {
 
   var backend: any ControlBackend { plane.backend }
   var clock: any ClockBackend { plane.clock }
+
+  /// The protocol version that is active in the cluster.
+  package var commandVersion: UInt16 { backend.commandVersion }
 }
 
 /// The state that the requests to the control plane share.

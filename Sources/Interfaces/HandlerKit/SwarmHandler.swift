@@ -38,4 +38,10 @@ package protocol EndpointCaller {
   func call<Handler: SwarmHandler, Input, Result>(
     _ endpoint: TypedEndpoint<Handler, Input, Result>, _ input: Input, on handler: Handler
   ) throws(APIProblem) -> Deferred<Result>
+
+  /// Runs an endpoint with the validated fields of a request from outside the node, whose version
+  /// gates apply too.
+  func call<Handler: SwarmHandler, Input, Result>(
+    _ endpoint: TypedEndpoint<Handler, Input, Result>, values: FieldValues, on handler: Handler
+  ) throws(APIProblem) -> Deferred<Result>
 }

@@ -175,9 +175,6 @@ extension AgentHandler {
     guard !profile.isExporter || context.credentials.isOperator else {
       throw APIProblem(.forbidden, "only the operator can register an exporter")
     }
-    if profile.isReadOnly || profile.isExporter {
-      try backend.requireVersion(Capabilities.readOnlyVersion, "read-only agents are available")
-    }
     let capabilities =
       profile.isExporter
       ? .exporter

@@ -107,7 +107,6 @@ extension AgentHandler {
     guard context.credentials.isOperator || subject == agent.agent else {
       throw APIProblem(.forbidden, "only the operator can rotate another agent's key")
     }
-    try backend.requireVersion(KeyReplacement.protocolVersion, "keys can be rotated")
     let signsItself = backend.finalSummary.signers[subject].map { !$0.isCustodial } ?? false
     guard backend.authority == nil || signsItself else {
       throw APIProblem(
@@ -188,7 +187,6 @@ extension AgentHandler {
     _ request: SuspensionRequest
   ) throws(APIProblem) -> Deferred<Ordered<SuspendedAgent>> {
     let agent = try requireAgent(try context.agentID()).agent
-    try backend.requireVersion(ControlOperation.accessVersion, "agents can be suspended")
     if !request.isSuspended { try requireAbleToAct(agent) }
     let order = { () throws(APIProblem) in
       try control.order(.setSuspension(agent, isSuspended: request.isSuspended)) { _ in

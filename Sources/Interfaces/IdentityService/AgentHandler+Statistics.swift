@@ -42,7 +42,7 @@ struct RecordView {
     },
   ]
 
-  /// The fields of `score`, which released programs compare as a whole.
+  /// The fields of `score`.
   static let scoreFields: [Property<RecordView>] =
     counts + [
       Property(optional: "ungraded", note: "The number of answers that were neither, if any.") {

@@ -105,7 +105,6 @@ extension SessionHandler {
   fileprivate func createSession(
     _ request: SessionRequest
   ) throws(APIProblem) -> Deferred<NewSession> {
-    try requireSessions()
     let audience = try request.audience.map { name throws(APIProblem) in
       try shared.peer(named: name, for: .read)
     }
@@ -134,7 +133,6 @@ extension SessionHandler {
   fileprivate typealias RevocationResponse = MergedResponse<EndedSessions, WriteReceipt>
 
   fileprivate func endSessions() throws(APIProblem) -> Deferred<RevocationResponse> {
-    try requireSessions()
     return try once("endSessions") { call throws(APIProblem) in
       try call.writeRevocation()
     } replay: { original in
@@ -167,13 +165,6 @@ extension SessionHandler {
     } done: {
       .now(MergedResponse(EndedSessions(end: end), $0))
     }
-  }
-
-  private func requireSessions() throws(APIProblem) {
-    guard backend.protocolVersion < SessionRevocation.protocolVersion else { return }
-    throw APIProblem(
-      needingVersion: SessionRevocation.protocolVersion, "sessions are available",
-      untilThen: "use the API key")
   }
 
   fileprivate func listSessionKeys() throws(APIProblem) -> Deferred<SessionKeys> {

@@ -58,14 +58,11 @@ package struct FeedTable: Sendable {
   }
 
   /// The tables of version 1 of the feed.
-  package static let initial = [
+  static let initial = [
     agents, questions, answers, debates, truths, outcomes, scores, accounts, blocks,
   ]
   package static let all =
     initial + [decisions, weights, consultations, calibration, erasures, verdicts]
-  /// The tables that version 2 has added or extended.
-  package static let changed =
-    [questions, debates, truths, outcomes] + all.dropFirst(initial.count)
 
   /// Returns the key of the row to join. Of a table with parts, that is part 0.
   func key(of row: Row, in table: TableSchema) -> [ColumnValue] {

@@ -288,7 +288,6 @@ extension LedgerHandler {
         field: "path", rule: "name",
         "an exporter's name has 1 to 64 letters, digits, dots, hyphens or underscores")
     }
-    try backend.requireVersion(RetentionOperation.protocolVersion, "exporters can register")
     return name
   }
 

@@ -105,7 +105,6 @@ extension LedgerHandler {
   private static let questionsPerWrite = 128
 
   private func erasing() throws(APIProblem) -> LedgerHandler {
-    try backend.requireVersion(RetentionOperation.purgeVersion, "erasure is available")
     guard backend.authority == nil else {
       throw APIProblem(.forbidden, "a signed swarm allows no erasure; use retention")
     }
@@ -122,9 +121,7 @@ extension LedgerHandler {
 
   /// Whether sinks may have subjects that the swarm lacks. Elsewhere an unknown ID is a mistake.
   private func mayHaveLostRows() throws(APIProblem) -> Bool {
-    guard try finalLedger().ledgerHead.base != nil else { return false }
-    try backend.requireVersion(RetentionOperation.goneAgentsVersion, "lost rows can be erased")
-    return true
+    try finalLedger().ledgerHead.base != nil
   }
 
   private func submit(_ operations: [SwarmOperation], result: [String] = []) throws(APIProblem)
@@ -157,7 +154,7 @@ extension LedgerHandler {
         MergedResponse(ErasedQuestion(id: id, report: report), $0)
       }
     } replay: { original in
-      // Release 0.9 recorded no report.
+      // A stored request record may have no report.
       let report = ErasureReport(recorded: original.values) ?? report
       return .now(MergedResponse(ErasedQuestion(id: id, report: report), original.receipt))
     }

@@ -3,7 +3,6 @@ internal import HandlerKit
 internal import ServiceKit
 internal import Records
 internal import Primitives
-internal import Operations
 
 extension Endpoint<LedgerHandler> {
   static let path = Endpoint(
@@ -30,7 +29,6 @@ extension LedgerHandler {
   fileprivate func getPath() throws(APIProblem) -> Deferred<PropagationPath> {
     let operation = try context.operationID()
     let ledger = try finalLedger()
-    try backend.requireVersion(RetentionOperation.protocolVersion, "paths are available")
     return try deferredRead { ledger.hops(of: operation.bundle, completion: $0) }.map {
       hops throws(APIProblem) in
       guard !hops.isEmpty else {

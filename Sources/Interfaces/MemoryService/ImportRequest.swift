@@ -51,7 +51,6 @@ struct ImportRequest: Request {
     batch.memories = try read(memories, "memories", ImportedMemory.rule) {
       values, path throws(APIProblem) in
       let imported = ImportedMemory(values)
-      if imported.body.content.isExtended { try call.requireKeyVersion() }
       return try imported.memory(at: path, by: call.context.credentials, as: agent)
     }
     batch.uses = try read(uses, "uses", ImportedUse.rule) { values, path throws(APIProblem) in

@@ -133,16 +133,6 @@ struct MemoryContent: Request {
     Property(optional: "metadata") { $0.metadata.map { StoredJSON($0) } },
   ]
 
-  /// Whether nodes before protocol version 7 would misread it.
-  var isExtended: Bool {
-    key != nil || metadata != nil || [at, validFrom, validUntil].contains { $0 ?? 0 < 0 }
-      || [signature, data].compactMap(\.self).contains { json in
-        // The field's rule has already validated the JSON.
-        json.utf8.count > 4_096
-          || (try? JSONValue.parse(Array(json.utf8)))?.depth ?? 0 > JSONLimits.valueDepth
-      }
-  }
-
   /// Validates the content and returns its stored form, a JSON object of the fields that are set.
   /// The prefix is prepended to field names in errors.
   func stored(as form: MemoryForm, at prefix: String = "") throws(APIProblem) -> [UInt8] {

@@ -1,4 +1,3 @@
-internal import Operations
 internal import Records
 internal import ServiceKit
 internal import SwarmBackend
@@ -22,7 +21,6 @@ extension Endpoint<MemoryHandler> {
 
 extension MemoryHandler {
   fileprivate func refresh() throws(APIProblem) -> Deferred<BarrierView> {
-    try backend.requireVersion(MemoryOverwrite.protocolVersion, "fresh reads are available")
     let memories = try memoryBackend()
     let reached: Deferred<SwarmPosition?> = .later { done in
       memories.catchUp(until: context.deadline) { done(.success($0)) }

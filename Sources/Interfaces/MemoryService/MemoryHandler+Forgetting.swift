@@ -105,7 +105,6 @@ extension MemoryHandler {
   fileprivate func forgetMemories(_ request: ForgetRequest) throws(APIProblem) -> Deferred<
     ForgetResponse
   > {
-    try requireKeyVersion()
     let filter = try request.conditions.filter()
     let isEmpty = request.conditions.kinds == [] || request.conditions.metadata == "{}"
     guard filter != MemoryFilter(), !isEmpty else {
@@ -200,9 +199,7 @@ extension MemoryHandler {
           hasMore: end != nil || hits.count == limit || memories.count < hits.count)
       }
     }.then { (current: Matches) throws(APIProblem) in
-      guard !current.hasMore, backend.protocolVersion >= MemoryOverwrite.protocolVersion else {
-        return .now(current)
-      }
+      guard !current.hasMore else { return .now(current) }
       return try scan(space, filter, for: limit, isSuperseded: true, at: 0).map { hits, end in
         var all = current
         all.memories += hits.map(\.memory)
@@ -218,7 +215,7 @@ extension MemoryHandler {
     -> Deferred<[MemoryID: [MemoryID]]>
   {
     let query = SpaceQuery(space, .hidden(by: memories), atMilliseconds: 0)
-    let queries = supportsKeys && !memories.isEmpty ? [query] : []
+    let queries = memories.isEmpty ? [] : [query]
     return try queryReplicas(queries, timeout: .seconds(1)).map { responses in
       let hits = responses.compactMap(\.self).flatMap(\.hits)
       let groups = Dictionary(grouping: hits) { Int($0.number) }

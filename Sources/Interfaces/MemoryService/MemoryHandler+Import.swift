@@ -170,13 +170,6 @@ extension MemoryHandler {
   private func store(_ batch: ImportBatch, in space: SpaceID) throws(APIProblem) -> Deferred<
     ImportResponse
   > {
-    guard
-      backend.protocolVersion >= MemoryRestoration.protocolVersion
-        || !batch.memories.contains(where: \.isLost)
-    else {
-      throw APIProblem(
-        needingVersion: MemoryRestoration.protocolVersion, "lost content can be reimported")
-    }
     let agent = agent.agent
     let now = backend.wallMilliseconds
     let allowance = backend.writeAllowance(of: agent, after: 0)?.remaining ?? .max

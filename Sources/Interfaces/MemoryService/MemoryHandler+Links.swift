@@ -176,7 +176,6 @@ extension MemoryHandler {
   fileprivate func unlinkMemories(_ request: UnlinkRequest) throws(APIProblem) -> Deferred<
     MemoryWriteResponse
   > {
-    try requireKeyVersion()
     let source = request.link.source
     let target = request.link.target
     let relation = request.link.relation

@@ -107,7 +107,6 @@ extension MemoryHandler {
       request.page, of: .memories, filters: request.cursorFilters, now: backend.wallMilliseconds)
     let filter = try request.filter()
     let isAscending = request.order == "oldest"
-    if isAscending { try requireKeyVersion() }
     let name = try SpaceName.read(request.space, field: "query.space") ?? .own
     return try readableSpace(name).then { space throws(APIProblem) in
       try scan(
@@ -163,7 +162,6 @@ extension MemoryHandler {
   fileprivate func listMemorySessions(
     _ request: PageRequest
   ) throws(APIProblem) -> Deferred<Page<SessionView>> {
-    try requireKeyVersion()
     let name = try spaceName()
     let now = backend.wallMilliseconds
     let range = try PageRange(

@@ -10,10 +10,10 @@ internal import SwarmState
 
 /// Engine access and replica queries that the memory endpoints share.
 extension MemoryHandler {
-  /// Returns the memory backend, or throws until every member supports memories.
+  /// Returns the memory backend, or throws if the node has none running.
   func memoryBackend() throws(APIProblem) -> any MemoryBackend {
-    guard backend.protocolVersion >= MemoryOperation.protocolVersion, let memories else {
-      throw APIProblem(needingVersion: MemoryOperation.protocolVersion, "memories are available")
+    guard let memories else {
+      throw APIProblem(.notReady, "this node's memories are not open; retry", retryAfterSeconds: 1)
     }
     return memories
   }
@@ -36,12 +36,7 @@ extension MemoryHandler {
     let memories = try memoryBackend()
     var queries = queries
     for index in queries.indices {
-      if queries[index].filter.isExtended { try requireKeyVersion() }
-      if queries[index].filter.metadata.hasExtendedOperators {
-        try backend.requireVersion(MemoryOverwrite.protocolVersion, "this filter is available")
-      }
       queries[index].position = context.position.limited(to: .lanes)
-      queries[index].isExtended = supportsKeys
     }
     let deadline = timeout.map { min(context.deadline, backend.now + $0) } ?? context.deadline
     return .later { done in
@@ -69,13 +64,6 @@ extension MemoryHandler {
       try engine.require(.read, of: agent, in: space)
       return space
     }
-  }
-
-  /// Whether every member supports keys, metadata and the other additions of protocol version 7.
-  var supportsKeys: Bool { backend.protocolVersion >= MemoryMetadata.keyVersion }
-
-  func requireKeyVersion() throws(APIProblem) {
-    try backend.requireVersion(MemoryMetadata.keyVersion, "this request is available")
   }
 
   /// Returns the views of hits, in order. Omits memories that this node has not received yet or

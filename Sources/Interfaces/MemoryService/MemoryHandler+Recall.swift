@@ -58,7 +58,6 @@ private struct RecallRequest: Request {
 private struct Search: Sendable {
   let query: String
   let filter: MemoryFilter
-  let isExtended: Bool
   let atMilliseconds: UInt64
   let halfLifeMilliseconds: UInt64?
   let limit: Int
@@ -68,7 +67,6 @@ private struct Search: Sendable {
     spaces.map { space in
       var spaceQuery = SpaceQuery(space, .recall(query, embedding), atMilliseconds: atMilliseconds)
       spaceQuery.filter = filter
-      spaceQuery.isExtended = isExtended
       return spaceQuery
     }
   }
@@ -176,9 +174,8 @@ extension MemoryHandler {
     var filter = try request.conditions.filter()
     filter.ignoresValidity = request.ignoreValidity
     filter.ignoresNeighbours = request.ignoreContext
-    if filter.isExtended { try requireKeyVersion() }
     let search = Search(
-      query: request.query, filter: filter, isExtended: supportsKeys, atMilliseconds: now,
+      query: request.query, filter: filter, atMilliseconds: now,
       halfLifeMilliseconds: request.recencyDays.map { $0 * 86_400_000 }, limit: request.limit,
       minimumScore: request.minimumScore.number)
     return try withEngine { [agent = agent.agent, names] engine in

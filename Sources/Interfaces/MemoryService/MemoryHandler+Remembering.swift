@@ -120,7 +120,6 @@ extension MemoryHandler {
   fileprivate func remember(_ request: MemoryRequest) throws(APIProblem) -> Deferred<
     RememberResponse
   > {
-    if request.content.isExtended { try requireKeyVersion() }
     var creation = writing.creation(scope: agent.agent.bytes, kind: 6)
     if !creation.isRepeatable { creation = timeOrdered(creation) }
     var call = self
@@ -143,7 +142,6 @@ extension MemoryHandler {
     for (index, item) in request.memories.enumerated() {
       let values = try MemoryRequest.rule.read(item, at: "memories[\(index)]").get()
       let item = MemoryRequest(values)
-      if item.content.isExtended { try requireKeyVersion() }
       let itemSpace = try item.spaceName()
       guard spaceName == nil || spaceName == itemSpace else {
         throw APIProblem(

@@ -116,11 +116,6 @@ extension MemoryHandler {
     in space: SpaceID, among memories: [MemoryID] = []
   ) throws(APIProblem) -> Deferred<SpaceResponse?> {
     let query = SpaceQuery(space, .lost(among: memories), atMilliseconds: 0)
-    // Older nodes cannot decode the query, so it runs only locally.
-    guard backend.protocolVersion >= SpaceKey.protocolVersion else {
-      // An error means that the result is unknown, which is `nil`.
-      return try withEngine { try? $0.response(query) }
-    }
     return try queryReplicas([query]).map { $0[0] }
   }
 

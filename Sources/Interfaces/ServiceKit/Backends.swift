@@ -35,24 +35,6 @@ package protocol ClockBackend: AnyObject {
 extension ClockBackend {
   package var diskStall: TimeSpan? { nil }
   package var authority: SigningAuthority? { nil }
-
-  /// Rejects a feature until its protocol version is active.
-  package func requireVersion(_ version: UInt16, _ feature: String) throws(APIProblem) {
-    if self.protocolVersion < version { throw APIProblem(needingVersion: version, feature) }
-  }
-}
-
-extension APIProblem {
-  /// Creates the error for a feature whose protocol version is not active here. A node that is
-  /// replaying its ledger cannot know whether it is active elsewhere.
-  package init(needingVersion version: UInt16, _ feature: String, untilThen advice: String? = nil) {
-    self.init(
-      .notReady,
-      "\(feature) only after this node has caught up and all nodes run version"
-        + " \(ProtocolVersion.firstRelease(supporting: version)) or later"
-        + (advice.map { "; until then, \($0)" } ?? ""),
-      retryAfterSeconds: 5)
-  }
 }
 
 /// The agents, members and settings that authentication depends on.
@@ -163,6 +145,4 @@ package enum HandoverState: Sendable {
   case pending
   /// The member counts as alive but did not respond.
   case unknown
-  /// The member is the only replica of a space, and the active protocol version cannot query it.
-  case unsupported
 }

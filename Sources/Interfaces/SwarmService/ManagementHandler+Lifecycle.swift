@@ -13,7 +13,9 @@ extension Endpoint<ManagementHandler> {
       "createSwarm",
       .init(.post, "/v1/swarms", sdk: "swarms.create", status: 201, location: "/v1/swarms/"),
       "Creates a swarm, and returns once it accepts writes.", .operator_, .command,
-      policy: .command(needing: .node, scope: .lifecycle), isSecret: true,
+      policy: .command(needing: .node, scope: .lifecycle).adjusted { policy, values in
+        if case .integer(let version)? = values["rules"] { policy.minimumVersion = UInt16(version) }
+      }, isSecret: true,
       problems: [.swarmExists, .swarmTerminating, .noHosts, .limitReached, .notReady],
       ManagementHandler.create),
     Endpoint(
@@ -91,6 +93,7 @@ private struct CreationRequest: Request {
   var validatorChanges: String?
   var isOpen = false
   var nonce: Identifier<SwarmGenesis>?
+  var protocolVersion: Int?
   var controlBytes: UInt64?
   var changes = SwarmChanges()
   var token = TokenRequest()
@@ -134,6 +137,11 @@ private struct CreationRequest: Request {
     Field(
       "nonce", .identifier, \.nonce,
       "Creates a signed swarm whose admin key this names; see swarm create --signed."),
+    Field(
+      "rules", .integer(Int64(ProtocolVersion.floor)...Int64(ProtocolVersion.latest)),
+      \.protocolVersion,
+      "The protocol version of the genesis: by default, and at most, the cluster's active one."
+        + " Required with nonce."),
     Field("open", .flag, \.isOpen, "Whether anybody may register and read, as in main."),
     Field(
       "controlBytes", .integer(SwarmSettings.controlBytesRange.signed), \.controlBytes,
@@ -246,7 +254,6 @@ extension ManagementHandler {
         throw APIProblem(
           field: "replicas", rule: "conflict", "cannot be combined with other fields")
       }
-      try backend.requireVersion(SwarmCommand.recoveryVersion, "replicas can be changed")
       return try submit(.setReplicas(replicas))
     }
     let enablesEncryption = changes[flag: .encrypted] ?? false
@@ -284,7 +291,6 @@ extension ManagementHandler {
   // MARK: Creation
 
   fileprivate func create(_ request: CreationRequest) throws(APIProblem) -> Deferred<SwarmView> {
-    try backend.requireVersion(SwarmGenesis.minimumVersion, "swarms can be created")
     guard SwarmGenesis.isValidName(request.name) else {
       throw APIProblem(
         field: "name", rule: "format",
@@ -295,6 +301,12 @@ extension ManagementHandler {
     }
     guard request.hosts == nil || request.replicas == nil else {
       throw APIProblem(field: "replicas", rule: "conflict", "cannot be combined with hosts")
+    }
+    guard request.nonce == nil || request.protocolVersion != nil else {
+      throw APIProblem(
+        field: "rules", rule: "required",
+        "is required with nonce, so that the client can compute the same genesis; send the version"
+          + " in force, from GET /v1/control")
     }
     let requestedHosts = try request.hosts?.map(member)
     return try place(
@@ -341,15 +353,13 @@ extension ManagementHandler {
   private func genesis(of request: CreationRequest, on hosts: [NodeID])
     throws(APIProblem) -> SwarmGenesis
   {
-    var genesis = SwarmGenesis(
+    let genesis = SwarmGenesis(
       cluster: backend.identity.cluster, name: request.name,
       nonce: request.nonce ?? SwarmGenesis.nonce(random: Entropy.identifier()),
-      protocolVersion: backend.protocolVersion, validators: hosts,
-      followsHosts: request.followsHosts)
+      protocolVersion: request.protocolVersion.map(UInt16.init)
+        ?? control.commandVersion,
+      validators: hosts, followsHosts: request.followsHosts)
     guard request.nonce != nil else { return genesis }
-    try backend.requireVersion(SwarmGenesis.signedVersion, "signed swarms can be created")
-    // The client must be able to compute the same genesis.
-    genesis.protocolVersion = SwarmGenesis.signedVersion
     guard genesis.isSigned, genesis.isValid else {
       throw APIProblem(
         field: "nonce", rule: "conflict",

@@ -110,7 +110,7 @@ private struct ChangeView: DescribedObject {
     members = reconciler.state.members(of: change)
   }
 
-  /// Released clients accept no other kinds, so a group is an `add` with a count.
+  /// A group is an `add` with a count.
   private static let kinds = ["add", "replace", "drain", "validators", "ticket"]
 
   private var kind: String {
@@ -159,10 +159,8 @@ private struct ChangeList: DescribedObject {
 
 extension ManagementHandler {
   func membership() throws(APIProblem) -> any MembershipBackend {
-    guard backend.protocolVersion >= ChangeTerms.protocolVersion,
-      let membership = directory?.membership
-    else {
-      throw APIProblem(needingVersion: ChangeTerms.protocolVersion, "the operator key can be used")
+    guard let membership = directory?.membership else {
+      throw APIProblem(.notReady, "this node is still starting; retry", retryAfterSeconds: 1)
     }
     return membership
   }
@@ -226,9 +224,6 @@ extension ManagementHandler {
     guard let operatorKey = try membership().operatorKey, signed.isAuthorized(by: operatorKey)
     else {
       throw Self.untrustedKey
-    }
-    if signed.terms.kind == .group, backend.protocolVersion < ChangeTerms.groupVersion {
-      throw APIProblem(needingVersion: ChangeTerms.groupVersion, "several nodes can be invited")
     }
     return try probe().then { reconciler throws(APIProblem) in
       // A replacement evicts a leaver that is down. A drain does so only if the operator says so.

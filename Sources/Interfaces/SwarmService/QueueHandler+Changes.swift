@@ -74,7 +74,6 @@ extension QueueHandler {
     in owner: KeyPath<QueuedMessage, SwarmNumber>, kinds: [PeeringKind],
     _ command: @escaping (_ id: UInt64, _ now: UInt64) -> SwarmCommand
   ) throws(APIProblem) -> Deferred<MessageView> {
-    try backend.requireVersion(SwarmCommand.recoveryVersion, "this request is available")
     let id = UInt64(context.pathParameters[0])
     return try swarms.control.synchronize().then { () throws(APIProblem) in
       let message = try message(id) { $0[keyPath: owner] == localSwarm }.message

@@ -20,8 +20,6 @@ extension SwarmExchange {
   /// The longest wait for this node's clock to pass the time of an original.
   private static let skewMillisecondsMax: UInt64 = 2_000
 
-  private var keepsOrigins: Bool { shared.backend.protocolVersion >= RecordChange.originVersion }
-
   // MARK: At the source
 
   /// Reads a page of live writes, deletions included, and waits until they are final.
@@ -33,11 +31,11 @@ extension SwarmExchange {
     let policy = try handler.requireCollection().policy
     let limit = Self.pageWrites
     return try handler.read(.records(in: collection, prefix: "", after: key, limit: limit)).then {
-      [handler, keepsOrigins] rows throws(APIProblem) in
+      [handler] rows throws(APIProblem) in
       var records = [SyncedRecord]()
       var stamps = [(RecordID, OperationStamp)]()
       for row in rows {
-        let (record, writes) = snapshot(of: row.name, withSiblings: keepsOrigins)
+        let (record, writes) = snapshot(of: row.name)
         guard stamps.count + writes.count <= limit else { break }
         records.append(record)
         stamps += writes.map { (row.record, $0.stamp) }
@@ -55,7 +53,7 @@ extension SwarmExchange {
               origin: $0.dot,
               fields: SyncedRecord.fields(of: $0, key: key, isCopy: copiers.contains($0.agent)))
           }
-          return record.writes.first.map { keepsOrigins ? record.json : $0.fields }
+          return record.writes.isEmpty ? nil : record.json
         }
         let json: JSONValue = [
           "policy": .string(policy.name), "records": .array(page),
@@ -67,12 +65,11 @@ extension SwarmExchange {
   }
 
   /// Returns a record without its values, and the writes to read for it.
-  private func snapshot(of name: RecordName, withSiblings: Bool) -> (SyncedRecord, [RecordVersion])
-  {
+  private func snapshot(of name: RecordName) -> (SyncedRecord, [RecordVersion]) {
     shared.backend.lookUp { [id = name.record] tables in
       let summary = tables.record(id)
       var writes = summary?.writes ?? []
-      if !withSiblings || writes.count > Self.pageWrites {
+      if writes.count > Self.pageWrites {
         writes.removeAll { $0 != summary?.currentWrite }
       }
       let history = tables.earlierWrites(of: id).suffix(2 * Self.pageWrites).map {
@@ -115,19 +112,15 @@ extension SwarmExchange {
         ? .now(())
         : try pipeline.call(
           .defineCollection,
-          TypedEndpoint.defineCollection.input(from: ["policy": page["policy"] ?? .null]),
+          values: TypedEndpoint.defineCollection.values(from: ["policy": page["policy"] ?? .null]),
           on: RecordHandler(shared: shared, context: context([collection], by: caller))
         ).map { _ in }
       return try definition.then { _ throws(APIProblem) in
         Deferred<Void>.all(
           try records.map { record throws(APIProblem) in
-            try keepsOrigins || record["writes"] != nil
-              ? adoptingEarlierCopies(SyncedRecord(record, in: collection), of: caller).then {
-                source throws(APIProblem) in
-                try supersedingReturnedCopies(source, as: caller)
-              }.then { source throws(APIProblem) in try merge(source, as: caller)
-              }
-              : copyWithoutOrigin(record, into: collection, as: caller)
+            try adoptingEarlierCopies(SyncedRecord(record, in: collection), of: caller).then {
+              source throws(APIProblem) in try supersedingReturnedCopies(source, as: caller)
+            }.then { source throws(APIProblem) in try merge(source, as: caller) }
           })
       }.then { (_: [Void]) throws(APIProblem) in
         guard let next = page["next"]?.string, next != key else {
@@ -142,7 +135,6 @@ extension SwarmExchange {
   private func merge(_ source: SyncedRecord, as caller: Credentials) throws(APIProblem)
     -> Deferred<Void>
   {
-    try shared.backend.requireVersion(RecordChange.originVersion, "copies keep their origin")
     let name = source.name
     let copies = shared.backend.lookUp {
       $0.copies(

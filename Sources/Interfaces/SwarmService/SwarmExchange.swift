@@ -119,7 +119,8 @@ package struct SwarmExchange {
     }
     return try fetch(message).then { [request] content throws(APIProblem) in
       try pipeline.call(
-        .postQuestion, TypedEndpoint.postQuestion.input(from: SwarmExchange.parse(content)),
+        .postQuestion,
+        values: TypedEndpoint.postQuestion.values(from: SwarmExchange.parse(content)),
         on: QuestionHandler(shared: shared, outcomes: outcomes, context: request))
     }.map { _ in "\(id)" }
   }

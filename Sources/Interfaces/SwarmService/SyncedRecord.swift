@@ -33,7 +33,7 @@ struct SyncedRecord {
   /// Whether `history` may be incomplete.
   let isPruned: Bool
 
-  /// Encodes one write. Before protocol version 8, a record is just this for its winning write.
+  /// Encodes one write.
   static func fields(of write: WriteRow, key: String, isCopy: Bool) -> JSONValue {
     [
       "key": .string(key), "operation": .string("\(OperationID(write.stamp))"),

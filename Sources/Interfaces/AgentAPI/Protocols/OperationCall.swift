@@ -85,7 +85,7 @@ extension AgentAPI {
     return try Deferred.attempt { () throws(APIProblem) in
       try admit(call, Route.all[routeIndex], start).then {
         [service] request, values throws(APIProblem) in
-        try service.pipeline.call(endpoint, Input(values), on: handler(request))
+        try service.pipeline.call(endpoint, values: values, on: handler(request))
       }
     }.map { [self] result throws(APIProblem) in
       let status = if case .failure(let problem) = result { problem.kind.status } else { 200 }

@@ -54,7 +54,6 @@ extension AccessControl {
       session.source.map { backend.credentialState(of: session.agent, in: $0) }
       ?? CredentialState(of: session.agent, at: backend)
     if let state { return state.revocation(of: session).map(APIProblem.init(endingSession:)) }
-    guard backend.protocolVersion >= CredentialState.protocolVersion else { return nil }
     return APIProblem(
       .notReady, "no host of the agent's own swarm has confirmed the session; retry",
       retryAfterSeconds: 1)

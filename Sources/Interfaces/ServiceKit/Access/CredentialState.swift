@@ -5,9 +5,6 @@ package import Wire
 
 /// The facts about an agent that revoke its sessions.
 package struct CredentialState: Hashable, Sendable {
-  /// The protocol version from which the hosts of peered swarms exchange it.
-  package static let protocolVersion: UInt16 = 8
-
   /// Sessions issued before this time are revoked, in Unix milliseconds.
   private(set) var sessionsEnd: UInt64
   private var generation: UInt64

@@ -198,11 +198,17 @@ extension Endpoint {
     changesNode: Bool = false,
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
+    let version = policy.minimumVersion ?? 0
+    let query = ObjectRule(name, query + CallOptions.rules(for: kind))
+    let isWrite = kind == .lane || kind == .command
+    let isGated = isWrite || max(version, (body ?? query).highestVersion) > 0
     self.init(
-      name: name, binding: binding, summary: summary, access: access, kind: kind, policy: policy,
-      query: ObjectRule(name, query + CallOptions.rules(for: kind)), body: body, result: result,
-      isSecret: isSecret, acceptsIdempotencyKey: kind == .lane || kind == .command || changesNode,
-      problems: problems
+      name: name, binding: binding,
+      summary: version > 0 ? summary + VersionGate.note(for: version) : summary, access: access,
+      kind: kind, policy: policy,
+      query: query, body: body, result: result,
+      isSecret: isSecret, acceptsIdempotencyKey: isWrite || changesNode,
+      problems: problems + (isGated ? [.notReady] : [])
         + (binding?.path.contains("{questionId}") == true ? [.questionExpired] : []), run: run)
   }
 

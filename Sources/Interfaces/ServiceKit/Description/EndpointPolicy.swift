@@ -70,6 +70,9 @@ package struct EndpointPolicy: Sendable {
   package var quota: Quota
   package let availability: Availability
   package let audit: Audit
+  /// The protocol version that must be active; `nil` for the default, which is the floor for
+  /// writes and any version for other requests.
+  package var minimumVersion: UInt16?
   /// Whether the endpoint is polled or waits long, and so would distort the node's latency history.
   package private(set) var isPolled = false
   /// Whether its result can fill a page although it has no `limit`.
@@ -112,6 +115,13 @@ package struct EndpointPolicy: Sendable {
   package var polled: Self { with { $0.isPolled = true } }
   package var large: Self { with { $0.isLarge = true } }
   package var small: Self { with { $0.isSmall = true } }
+
+  /// The policy of a command that every protocol version has, and that a cluster below the floor
+  /// needs to regain the quorum that raises its version.
+  package var underAnyVersion: Self { since(0) }
+
+  /// Rejects every request until a protocol version is active.
+  package func since(_ version: UInt16) -> Self { with { $0.minimumVersion = version } }
 
   /// Makes the policy depend on a request's fields.
   package func adjusted(_ adjust: @escaping @Sendable (inout EndpointPolicy, FieldValues) -> Void)

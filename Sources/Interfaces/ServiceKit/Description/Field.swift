@@ -6,7 +6,7 @@ package import Primitives
 /// it, encoding.
 package struct Field<Root>: Sendable {
   /// The check that a value must pass.
-  package let rule: FieldRule
+  package private(set) var rule: FieldRule
   let set: @Sendable (inout Root, FieldValue) -> Void
   /// The corresponding response field; `nil` if no response echoes it.
   package let echoed: Property<Root>?
@@ -36,6 +36,13 @@ package struct Field<Root>: Sendable {
     rule = field.rule
     set = { field.set(&$0[keyPath: path], $1) }
     echoed = field.echoed.map { echoed in Property(all: [echoed]) { $0[keyPath: path] } }
+  }
+
+  /// Rejects a request that has this field until a protocol version is active.
+  package func since(_ version: UInt16) -> Field {
+    var field = self
+    field.rule = rule.since(version)
+    return field
   }
 
   /// Returns the fields of a nested value, flattened into the root.

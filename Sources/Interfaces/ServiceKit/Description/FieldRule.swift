@@ -60,9 +60,11 @@ package struct FieldRule: Sendable {
   package let kind: Kind
   package let isRequired: Bool
   /// A one-sentence description.
-  package let note: String
+  package private(set) var note: String
   /// The default value as shown in the API description.
   package let defaultValue: String?
+  /// The protocol version that must be active for a request to have this field.
+  package private(set) var minimumVersion: UInt16 = 0
 
   package init(
     _ name: String, _ kind: Kind, isRequired: Bool = false, defaultValue: String? = nil,
@@ -73,6 +75,14 @@ package struct FieldRule: Sendable {
     self.isRequired = isRequired
     self.note = note
     self.defaultValue = defaultValue
+  }
+
+  /// Rejects a request that has this field until a protocol version is active.
+  package func since(_ version: UInt16) -> FieldRule {
+    var rule = self
+    rule.minimumVersion = version
+    rule.note += VersionGate.note(for: version)
+    return rule
   }
 }
 
@@ -85,10 +95,15 @@ package struct ObjectRule: Sendable {
   /// version, `null` more likely means a lost value and is rejected.
   package let acceptsNull: Bool
   package let fields: [FieldRule]
+  /// The highest `minimumVersion` of its fields, at any depth.
+  let highestVersion: UInt16
 
   package init(_ name: String, acceptsNull: Bool = false, _ fields: [FieldRule]) {
     self.name = name
     self.acceptsNull = acceptsNull
     self.fields = fields
+    highestVersion = fields.reduce(0) { version, field in
+      max(version, field.minimumVersion, field.itemRule?.highestVersion ?? 0)
+    }
   }
 }

@@ -97,7 +97,7 @@ package struct RuleViolation: Error {
 
 extension FieldRule {
   /// Returns whether a value is equivalent to omitting the field.
-  fileprivate func isOmitted(by value: JSONValue) -> Bool {
+  func isOmitted(by value: JSONValue) -> Bool {
     if isRequired { return false }
     // Where a list may be empty, that is a value of its own.
     if case .lines(_, let count, _) = kind, value == .array([]) { return !count.contains(0) }

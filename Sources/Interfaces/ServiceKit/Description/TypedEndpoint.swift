@@ -18,8 +18,8 @@ package struct TypedEndpoint<Handler, Input: Request, Result: Response>: @unchec
   }
 
   /// Validates a request that came from outside the node.
-  package func input(from json: JSONValue) throws(APIProblem) -> Input {
-    Input(try (erased.body ?? erased.query).read(json).get())
+  package func values(from json: JSONValue) throws(APIProblem) -> FieldValues {
+    try (erased.body ?? erased.query).read(json).get()
   }
 
   /// Runs a typed request through `pipeline`, and returns the typed result.

@@ -38,9 +38,9 @@ extension LaneWrite {
     perform: @escaping (RequestContext) throws(APIProblem) -> Deferred<Value>,
     replay: @escaping (RecordedResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
-    guard let key = context.options.idempotencyKey, context.keyedRequest == nil,
-      backend.protocolVersion >= RequestRecord.protocolVersion
-    else { return try perform(context) }
+    guard let key = context.options.idempotencyKey, context.keyedRequest == nil else {
+      return try perform(context)
+    }
     let scope = sender.bytes + Blake2b.hash(Array(action.utf8) + subject, .idempotency).bytes
     let digest = Blake2b.hash(Array(key.utf8) + [0] + (body ?? context.canonicalBody), .idempotency)
     let request = KeyedRequest(

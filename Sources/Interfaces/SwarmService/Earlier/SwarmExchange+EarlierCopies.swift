@@ -21,7 +21,7 @@ extension SwarmExchange {
   func adoptingEarlierCopies(_ source: SyncedRecord, of caller: Credentials) throws(APIProblem)
     -> Deferred<SyncedRecord>
   {
-    // Without the source's history, only the author identifies a copy, as in `copyWithoutOrigin`.
+    // Without the source's history, only the author identifies a copy.
     let id = source.name.record
     let lacksHistory = source.isPruned || shared.backend.finalSummary.retention.lastPurge != nil
     let candidates = shared.backend.lookUp { tables in
@@ -134,44 +134,5 @@ extension SwarmExchange {
     var options = RecordWriteOptions()
     options.context = RecordContext(record: id, versions: record?.causalContext ?? []).text
     return try write(last.fields, options, on: handler)
-  }
-
-  /// Writes the copy of one record. The write supersedes only earlier copies, so it conflicts with
-  /// the target swarm's own writes.
-  func copyWithoutOrigin(_ record: JSONValue, into collection: String, as caller: Credentials)
-    throws(APIProblem) -> Deferred<Void>
-  {
-    let name = RecordName(collection: collection, key: record["key"]?.string ?? "")
-    var request = context([collection, name.key], by: caller, level: "quorum")
-    request.options.idempotencyKey = record["operation"]?.string
-    let summary = shared.backend.lookUp { $0.record(name.record) }
-    let liveWrites = summary?.writes ?? []
-    let hasWinner = shared.backend.lookUp { $0.collection(collection) }?.policy != .siblings
-    let handler = RecordHandler(shared: shared, context: request)
-    return try handler.readWrites(
-      liveWrites.map { (name.record, $0.stamp) }
-    ).then { writes throws(APIProblem) in
-      var latest = SortedMap<LaneID, HybridTime>()
-      let copies = writes.map(\.row).filter { $0.agent == caller.agent?.agent }
-      let hasWon = hasWinner && copies.contains { $0.stamp == summary?.currentWrite?.stamp }
-      for row in copies {
-        // A dot in a causal context covers all earlier writes of its lane. Skip the record if that
-        // would supersede a write of the target swarm, unless a copy already wins the conflict.
-        guard
-          hasWon
-            || !writes.contains(where: {
-              $0.row.agent != row.agent && $0.row.stamp.lane == row.stamp.lane
-                && $0.row.stamp.time <= row.stamp.time
-            })
-        else { return .now(()) }
-        latest[row.stamp.lane] = max(row.stamp.time, latest[row.stamp.lane] ?? .zero)
-      }
-      let causalContext = RecordContext(
-        record: name.record,
-        versions: latest.entries.map { RecordDot(lane: $0.key, time: $0.value) })
-      var options = RecordWriteOptions()
-      options.context = causalContext.text
-      return try write(record, options, on: handler)
-    }
   }
 }
