@@ -200,7 +200,7 @@ let adapters: [Target] = [
     "LaneStorage", in: "Adapters",
     [
       "Platform", "Primitives", "Wire", "Crypto", "Merkle", "Records", "Telemetry", "Database",
-      "Journal", "Compression",
+      "Journal", "Compression", "Migrations",
     ]),
   module(
     "QUICTransport", in: "Adapters",
@@ -210,7 +210,7 @@ let adapters: [Target] = [
     ["Platform", "Primitives", "Wire", "Crypto", "Records", "Telemetry", "Journal"]),
   module(
     "MemoryStorage", in: "Adapters",
-    ["Platform", "Primitives", "Crypto", "Records", "Database", "Journal"]),
+    ["Platform", "Primitives", "Crypto", "Records", "Database", "Journal", "Migrations"]),
   module(
     "AdminSocket", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
   module("ServiceNotices", in: "Adapters", ["Telemetry", "Reactor", "CPlatform", "Platform"]),
@@ -227,13 +227,14 @@ let adapters: [Target] = [
   module(
     "Database", in: "Adapters",
     ["CSQLite", "Platform", "Records", "Primitives", "Encryption", "Crypto"]),
+  module("Migrations", in: "Adapters", ["Database", "JSONText", "Platform"]),
   module("Encryption", in: "Adapters", ["CCipher", "Crypto", "Platform", "Primitives", "Wire"]),
   module("Journal", in: "Adapters", ["Crypto", "Platform", "Primitives", "Wire", "Encryption"]),
   module(
     "LedgerStorage", in: "Adapters",
     [
       "Crypto", "Database", "Merkle", "Platform", "Primitives", "Records", "Telemetry", "Wire",
-      "Journal",
+      "Journal", "Migrations",
     ]),
   module(
     "VoteStorage", in: "Adapters",
@@ -390,6 +391,7 @@ let runtime: [Target] = [
       "Operations", "Platform", "Primitives", "QUICTransport", "RaftCore", "Reactor", "Records",
       "ServiceKit", "ServiceNotices", "SnapshotCore", "SwarmBackend", "SwarmRuntime",
       "SwarmService", "SwarmState", "Telemetry", "WebSockets", "WebhookCore", "Wire",
+      "Migrations",
     ]),
   module(
     "SwarmRuntime", in: "Runtime",
@@ -480,7 +482,7 @@ let programs: [Target] = [
     [
       "Configuration", "HTTPServer", "JSONText", "JetStream", "LedgerService", "Platform",
       "Postgres", "Primitives", "ProgramKit", "Records", "ServiceKit", "ExecutionCore",
-      "SwarmState",
+      "SwarmState", "Migrations",
     ]),
   module("ClientCode", in: "Programs", ["JSONText"]),
   module(
@@ -499,7 +501,7 @@ let programs: [Target] = [
       "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore",
       "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
       "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime",
-      "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient",
+      "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient", "Migrations",
     ]),
   .executableTarget(
     name: "swarmoracle",
@@ -736,6 +738,7 @@ let testTargets: [Target] = [
       "ControlStorage", "Crypto", "Database", "Encryption", "Journal",
       "Platform", "Primitives", "Records", "StorageTestKit",
     ], isOptimized: true),
+  tests("MigrationsTests", ["Database", "Migrations", "Platform", "StorageTestKit"]),
   tests("PlatformTests", ["Platform", "ModelDisk", "StorageTestKit"]),
   .target(
     name: "StorageTestKit", dependencies: ["Platform", "ModelDisk", "Encryption", "Primitives"],

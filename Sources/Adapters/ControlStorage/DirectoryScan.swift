@@ -108,7 +108,7 @@ struct DirectoryScan: Sendable {
       "belongs to another incarnation of the log")
     let counter = max(log.slotCounter, mark?.slot ?? 0)
     let frames = durableFrames
-    // Releases with a `JournalMark` mirror each change to both slots, so losing the second write
+    // With a `JournalMark`, each change is mirrored to both slots, so losing the second write
     // loses no state.
     require(
       counter <= slot.counter + (mark != nil && slots?.other == nil ? 1 : 0), HardStateSlot.file,

@@ -85,7 +85,7 @@ package final class Checkpointer: Sendable {
   /// Works toward an empty log, whose old frames have deleted rows. Call it between the writer's
   /// transactions until it returns true. It waits neither for a long copy nor for a long reader.
   ///
-  /// With `cleaningPages`, it first zeroes the `UnallocatedSpace` that an earlier release has left.
+  /// With `cleaningPages`, it first zeroes the `UnallocatedSpace` of the pages already on disk.
   package func truncateLog(_ writer: SQLiteConnection, cleaningPages: Bool = false)
     throws(SQLiteError) -> Bool
   {

@@ -16,8 +16,8 @@ package struct SchemaCheck {
   let isStrict: Bool
   /// The remaining work, in units of roughly one visited value.
   package var budget = 500_000
-  /// Whether any list of steps beside an answer counts as its explanation, as it does for the
-  /// consultations of protocol version 8.
+  /// Whether any list of steps beside an answer counts as its explanation, as it does for
+  /// consultations that do not vote on closed fields.
   package var omitsAnySteps = false
   /// Whether a decision has `null` for each omitted field that has no default.
   var fillsNulls = false

@@ -2,7 +2,7 @@ package import Platform
 
 /// The block after a frame: the XOR of the frame's blocks, which can restore any one of them.
 enum Parity {
-  /// The bit of a frame's length that marks it as having parity; frames up to format 9 have none.
+  /// The bit of a frame's length that marks it as having parity. A stored frame may lack it.
   static let flag: UInt32 = 1 << 30
 
   /// The XOR of some blocks.

@@ -1,4 +1,5 @@
 package import Database
+internal import Migrations
 
 /// The databases of a swarm.
 package enum DatabaseFile: CaseIterable, Hashable, Sendable {
@@ -21,8 +22,8 @@ package enum DatabaseFile: CaseIterable, Hashable, Sendable {
   /// rebuild them.
   package func file(at path: String) -> SQLiteFile {
     switch self {
-    case .log: SQLiteFile(path: path, migrations: LogSchema.migrations)
-    case .state: SQLiteFile(path: path, migrations: StateSchema.migrations, durability: .checkpoint)
+    case .log: SQLiteFile(path: path, migrations: LaneMigrations.log(MetadataChecksum.storeMeta))
+    case .state: SQLiteFile(path: path, migrations: LaneMigrations.state, durability: .checkpoint)
     }
   }
 }

@@ -1,7 +1,7 @@
 internal import Database
 internal import Records
 
-/// The schema of `log.db`, and access to its metadata table.
+/// The metadata table of `log.db`. `LaneMigrations` defines the schema.
 enum LogSchema {
   static let file = "log.db"
 
@@ -11,65 +11,6 @@ enum LogSchema {
   static let cleanKey = "storage.clean"
   /// The key of the checksum over the owner's metadata.
   static let checksumKey = "storage.seal"
-
-  /// A bundle's row ID is its arrival order, so inserts append to the B-tree; its lane position is
-  /// a small secondary index. Wide columns come last, so that a scan of the narrow ones does not
-  /// read them.
-  static let migrations = [
-    Migration(
-      version: 1,
-      statements: [
-        """
-        CREATE TABLE lanes (
-          lane_index INTEGER PRIMARY KEY, lane BLOB NOT NULL UNIQUE, node BLOB NOT NULL,
-          epoch BLOB NOT NULL, number INTEGER NOT NULL, last_sequence INTEGER NOT NULL,
-          last_time INTEGER NOT NULL, digest BLOB NOT NULL, peaks BLOB NOT NULL) STRICT
-        """,
-        """
-        CREATE TABLE bundles (
-          id INTEGER PRIMARY KEY, lane_index INTEGER NOT NULL, number INTEGER NOT NULL,
-          first_sequence INTEGER NOT NULL, operation_count INTEGER NOT NULL,
-          last_time INTEGER NOT NULL, mark INTEGER NOT NULL, header BLOB NOT NULL,
-          signature BLOB NOT NULL, body BLOB NOT NULL, UNIQUE (lane_index, number)) STRICT
-        """,
-        """
-        CREATE TABLE tiles (
-          lane_index INTEGER NOT NULL, level INTEGER NOT NULL, position INTEGER NOT NULL,
-          hash BLOB NOT NULL, PRIMARY KEY (lane_index, level, position)) STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE proofs (
-          lane BLOB NOT NULL, number INTEGER NOT NULL, proof BLOB NOT NULL,
-          PRIMARY KEY (lane, number)) STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE meta (
-          key TEXT NOT NULL PRIMARY KEY, value BLOB NOT NULL) STRICT, WITHOUT ROWID
-        """,
-      ]),
-    // The head of each pruned lane's removed prefix.
-    Migration(
-      version: 2,
-      statements: [
-        """
-        CREATE TABLE lane_bases (
-          lane_index INTEGER PRIMARY KEY, number INTEGER NOT NULL, last_sequence INTEGER NOT NULL,
-          last_time INTEGER NOT NULL, digest BLOB NOT NULL, peaks BLOB NOT NULL) STRICT
-        """
-      ]),
-    Migration(version: 3, statements: []) { (connection) throws(SQLiteError) in
-      try MetadataChecksum.storeMeta(connection)
-    },
-    // Operations that must stay secret until the node appends them to its lane.
-    Migration(
-      version: 4,
-      statements: [
-        """
-        CREATE TABLE withheld (
-          id INTEGER PRIMARY KEY, digest BLOB NOT NULL UNIQUE, operation BLOB NOT NULL) STRICT
-        """
-      ]),
-  ]
 
   /// Reads a metadata value.
   static func meta(_ key: String, in log: SQLiteConnection) throws(SQLiteError) -> [UInt8]? {

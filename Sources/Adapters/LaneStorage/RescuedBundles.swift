@@ -1,4 +1,5 @@
 package import Database
+internal import Migrations
 package import Platform
 internal import Primitives
 package import Records
@@ -10,19 +11,6 @@ package import Records
 /// The file is removed once all are stored.
 package final class RescuedBundles {
   package static let file = "rescued.db"
-
-  private static let migrations = [
-    Migration(
-      version: 1,
-      statements: [
-        """
-        CREATE TABLE rescued (
-          id INTEGER PRIMARY KEY, lane BLOB NOT NULL, number INTEGER NOT NULL,
-          header BLOB NOT NULL, signature BLOB NOT NULL, body BLOB NOT NULL,
-          UNIQUE (lane, number)) STRICT
-        """
-      ])
-  ]
 
   private let directory: String
   private let lanes: [LaneID]
@@ -42,7 +30,7 @@ package final class RescuedBundles {
   }
 
   static func database(in directory: String) -> SQLiteFile {
-    SQLiteFile(path: "\(directory)/\(file)", migrations: migrations)
+    SQLiteFile(path: "\(directory)/\(file)", migrations: LaneMigrations.rescued)
   }
 
   /// Collects every valid bundle of a set-aside `log.db` that a closed directory's lanes lack, and

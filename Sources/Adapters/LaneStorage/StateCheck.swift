@@ -38,7 +38,7 @@ struct StateCheck {
     }
   }
 
-  /// Returns the file's tables; a file from an earlier release has fewer.
+  /// Returns the file's tables; it lacks new ones until a node has opened it.
   private func content(_ report: inout VerificationReport) -> [TableSchema]? {
     do throws(SQLiteError) {
       if let content = try StateSchema.Content(connection, of: tables) { return content.tables }

@@ -8,28 +8,9 @@ enum StateSchema {
   /// Names that a table schema may not use.
   static let reservedNames = ["applied", "row_set", "state_meta"]
 
-  /// Storage's own tables.
-  static let migrations = [
-    Migration(
-      version: 1,
-      statements: [
-        """
-        CREATE TABLE applied (lane BLOB NOT NULL PRIMARY KEY, number INTEGER NOT NULL)
-          STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE row_set (id INTEGER PRIMARY KEY CHECK (id = 1), state BLOB NOT NULL) STRICT
-        """,
-        "CREATE TABLE state_meta (key TEXT NOT NULL PRIMARY KEY, value TEXT NOT NULL) STRICT",
-      ]),
-    // Version 1 files have no checksum. Deleting the definition forces a rebuild from the lanes.
-    Migration(version: 2, statements: ["DELETE FROM state_meta"]),
-  ]
-
   /// A file's schema, according to its stored definition.
   struct Content {
-    /// All tables as this file stores them. Files of format version 8 or earlier have no grouped
-    /// tables.
+    /// All tables as this file stores them. A table that was created ungrouped stays so.
     let layout: [TableSchema]
     /// The tables that exist in the file.
     let tables: [TableSchema]

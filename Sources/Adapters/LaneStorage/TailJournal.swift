@@ -14,7 +14,7 @@ private struct TailRecord: FramePayload {
 
   var attachments: [[UInt8]] = []
 
-  /// The upper 16 bits count the attachments, which frames lack up to format 9.
+  /// The upper 16 bits count the attachments.
   var itemCount: Int { bundles.count | attachments.count << 16 }
 
   func encode(into writer: inout WireWriter) {
@@ -47,7 +47,7 @@ package struct TailJournal: Sendable {
   /// The size of the largest group that is written twice to avoid a wait.
   static let urgentBytesMax = 256 << 10
   private static let byteCount = 2 << 20
-  /// The size up to format 9, whose frames have no parity.
+  /// The size of a file whose frames have no parity.
   private static let byteCountMin = 1 << 20
   private static let framesStart = headerBlocks * DiskBlock.byteCount
   private static let header = BlockFormat(magic: "SOTAIL01", .tailRecord)

@@ -82,9 +82,9 @@ extension LedgerDatabase {
     do {
       let connection = try file.open(.reader)
       let pages = try connection.integrityCheck()
-      // A file of an earlier release is scrubbed after its node has migrated it.
+      // The scrub needs the current schema, and a reader does not migrate the file.
       let isCurrent =
-        try connection.integer("PRAGMA user_version") == LedgerSchema.migrations.last?.version
+        try connection.integer("PRAGMA user_version") == file.migrations.last?.version
       guard pages.isEmpty, isCurrent else { return pages }
       return try scrubFindings(connection, directory, tables).map(\.description)
     } catch {
@@ -181,7 +181,6 @@ extension LedgerDatabase {
       throw LedgerError(.otherChain(found: ChainID(digest: other)), directory: directory)
     }
     try checkTables(reads, directory)
-    let isNew = try reads.value(LedgerMeta.tables) == nil
     var executed = WireWriter()
     executed.write(try reads.executedTip()?.height ?? 0)
     let floor = try reads.value(LedgerMeta.floor) ?? executed.bytes
@@ -190,10 +189,6 @@ extension LedgerDatabase {
       try connection.transaction { () throws(SQLiteError) in
         try LedgerMeta.write(LedgerMeta.chain, chain, connection)
         try LedgerMeta.write(LedgerMeta.floor, floor, connection)
-        if isNew {
-          let definition = LedgerSchema.definition(of: reads.tables)
-          try LedgerMeta.write(LedgerMeta.tables, definition, connection)
-        }
         try LedgerMeta.write(LedgerMeta.clean, nil, connection)
       }
     }

@@ -81,8 +81,6 @@ package final class LedgerImport {
       try LedgerMeta.write(LedgerMeta.firstHeight, first.bytes, connection)
     }
     try LedgerMeta.write(LedgerMeta.chain, chain.digest.bytes, connection)
-    try LedgerMeta.write(
-      LedgerMeta.tables, LedgerSchema.definition(of: tables), connection)
     try connection.endBulk { () throws(SQLiteError) in
       try LedgerMeta.write(LedgerMeta.clean, [1], connection)
     }

@@ -1,5 +1,6 @@
 internal import Database
 package import Merkle
+internal import Migrations
 internal import Primitives
 package import Records
 
@@ -62,13 +63,13 @@ extension LedgerReads {
 
   /// Returns the state rows of the questions that are not settled.
   package func openQuestions() throws(LedgerError) -> [Row] {
-    try rows("INDEXED BY open_questions WHERE \(LedgerSchema.isOpenQuestion)", [])
+    try rows("INDEXED BY open_questions WHERE \(LedgerMigrations.isOpenQuestion)", [])
   }
 
   /// Returns the operations on a memory.
   package func facts(about memory: MemoryID) throws(LedgerError) -> [Row] {
     try rows(
-      "WHERE \(LedgerSchema.isMemoryFact) AND \(LedgerSchema.factMemory) = ?",
+      "WHERE \(LedgerMigrations.isMemoryFact) AND \(LedgerMigrations.factMemory) = ?",
       [.bytes(memory.bytes)])
   }
 

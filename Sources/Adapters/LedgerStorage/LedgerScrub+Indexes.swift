@@ -1,4 +1,5 @@
 internal import Database
+internal import Migrations
 internal import Records
 
 /// The comparison of records with their index entries. No checksum covers an index, and a read
@@ -22,10 +23,10 @@ extension LedgerScrub.Table {
     case .rows:
       [
         Index(name: "rows_by_height", columns: ["table_number", "height", "key"]),
-        Index(name: "open_questions", columns: ["key"], condition: LedgerSchema.isOpenQuestion),
+        Index(name: "open_questions", columns: ["key"], condition: LedgerMigrations.isOpenQuestion),
         Index(
-          name: "facts_by_memory", columns: [LedgerSchema.factMemory],
-          condition: LedgerSchema.isMemoryFact),
+          name: "facts_by_memory", columns: [LedgerMigrations.factMemory],
+          condition: LedgerMigrations.isMemoryFact),
       ]
     case .packs:
       [

@@ -32,44 +32,6 @@ package struct MemoryCatalog {
   /// Entries that one transaction of an erasure clears.
   private static let clearBatchSize = 1_024
 
-  static let statements = [
-    """
-    CREATE TABLE entry (
-      id INTEGER PRIMARY KEY, memory BLOB NOT NULL, space BLOB NOT NULL,
-      state INTEGER NOT NULL DEFAULT 0, expires INTEGER NOT NULL DEFAULT 0, time INTEGER,
-      sequence INTEGER, session INTEGER, version INTEGER, labels BLOB, sealed BLOB,
-      model INTEGER NOT NULL DEFAULT 0, vector BLOB, terms BLOB) STRICT
-    """,
-    "CREATE INDEX entry_memory ON entry (memory)",
-    "CREATE INDEX entry_state ON entry (state, space)",
-    "CREATE INDEX entry_expiry ON entry (expires, space) WHERE expires > 0",
-    "CREATE INDEX entry_model ON entry (model) WHERE state = 4",
-    "CREATE INDEX entry_unposted ON entry (space) WHERE state = 4 AND terms IS NULL",
-    """
-    CREATE TABLE posting (
-      space BLOB NOT NULL, bucket INTEGER NOT NULL, last INTEGER NOT NULL, list BLOB NOT NULL,
-      PRIMARY KEY (space, bucket, last)) STRICT, WITHOUT ROWID
-    """,
-    """
-    CREATE TABLE label (
-      space BLOB NOT NULL, name INTEGER NOT NULL, time INTEGER NOT NULL, sequence INTEGER NOT NULL,
-      tie INTEGER NOT NULL, entry INTEGER NOT NULL,
-      PRIMARY KEY (space, name, time, sequence, tie)) STRICT, WITHOUT ROWID
-    """,
-    """
-    CREATE TABLE mention (memory BLOB NOT NULL, row INTEGER NOT NULL, PRIMARY KEY (memory, row))
-      STRICT, WITHOUT ROWID
-    """,
-    """
-    CREATE TABLE cataloged (space BLOB NOT NULL PRIMARY KEY, owner BLOB NOT NULL,
-      count INTEGER NOT NULL) STRICT, WITHOUT ROWID
-    """,
-    """
-    CREATE TABLE catalog_place (
-      id INTEGER PRIMARY KEY CHECK (id = 1), row INTEGER NOT NULL, mark BLOB NOT NULL) STRICT
-    """,
-  ]
-
   let store: MemoryStore
 
   /// The label for some bytes. It is keyed by this node's secret, so that clients cannot force

@@ -9,7 +9,7 @@ package struct MemoryCheck: Sendable {
   package let file: MemoryFile
   /// The number of texts or keys.
   package private(set) var count = 0
-  /// The number of rows that an earlier release wrote without a checksum.
+  /// The number of rows that are stored without a checksum.
   package private(set) var uncheckedCount = 0
   /// Empty if the database is intact or does not exist yet.
   package private(set) var findings: [String] = []

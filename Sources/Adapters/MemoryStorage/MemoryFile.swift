@@ -1,9 +1,10 @@
 internal import Crypto
 internal import Database
+internal import Migrations
 internal import Primitives
 internal import Records
 
-/// One of the two databases of a `MemoryStore`, with its schema.
+/// One of the two databases of a `MemoryStore`. `MemoryMigrations` defines their schemas.
 package enum MemoryFile: String, CaseIterable, Sendable {
   case texts = "texts.db"
   case keys = "keys.db"
@@ -17,8 +18,8 @@ package enum MemoryFile: String, CaseIterable, Sendable {
   /// A database of this kind under a path. Changes are synced in groups, by `MemoryStore.sync`.
   func database(at path: String) -> SQLiteFile {
     SQLiteFile(
-      path: path, migrations: migrations, durability: self == .keys ? .commit : .checkpoint,
-      erasesDeletions: true)
+      path: path, migrations: self == .keys ? MemoryMigrations.keys : MemoryMigrations.texts,
+      durability: self == .keys ? .commit : .checkpoint, erasesDeletions: true)
   }
 
   /// The table that cannot be rebuilt locally: its rows have checksums, and a repair salvages them.
@@ -29,63 +30,16 @@ package enum MemoryFile: String, CaseIterable, Sendable {
     }
   }
 
-  /// All tables of a version.
+  /// The tables that a file of a version has.
   func tables(version: Int64) -> [MemoryTable] {
-    switch self {
-    case .texts:
-      [.text, .missing, .expiry, .checkpoint]
-        + (version > 0 ? [.salvaged] + MemoryTable.catalog : [])
-        + (version > 1 ? [.tombstoneCheckpoint] : [])
-    case .keys: [.secret] + (version > 0 ? [.salvaged] : [])
-    }
-  }
-
-  /// Version 0, written by releases up to 0.7, has the tables but no checksums.
-  private var migrations: [Migration] {
-    let salvaged = "CREATE TABLE salvaged (name BLOB NOT NULL PRIMARY KEY) STRICT, WITHOUT ROWID"
-    let checksum = "ALTER TABLE \(content.name) ADD COLUMN checksum BLOB"
-    let catalog = self == .texts ? MemoryCatalog.statements : []
-    let tombstones =
-      "CREATE TABLE tombstone_place (id INTEGER PRIMARY KEY, row INTEGER, mark BLOB) STRICT"
-    return [Migration(version: 1, statements: initialStatements + [checksum, salvaged] + catalog)]
-      + (self == .texts ? [Migration(version: 2, statements: [tombstones])] : [])
-  }
-
-  private var initialStatements: [String] {
-    switch self {
-    case .texts:
-      [
-        """
-        CREATE TABLE IF NOT EXISTS text (
-          id INTEGER PRIMARY KEY, memory BLOB NOT NULL UNIQUE, space BLOB NOT NULL,
-          sealed BLOB NOT NULL) STRICT
-        """,
-        "CREATE INDEX IF NOT EXISTS text_space ON text (space, id)",
-        """
-        CREATE TABLE IF NOT EXISTS missing (
-          memory BLOB NOT NULL PRIMARY KEY, space BLOB NOT NULL) STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE IF NOT EXISTS ending (
-          expires INTEGER NOT NULL, memory BLOB NOT NULL, PRIMARY KEY (expires, memory))
-          STRICT, WITHOUT ROWID
-        """,
-        """
-        CREATE TABLE IF NOT EXISTS place (
-          id INTEGER PRIMARY KEY CHECK (id = 1), row INTEGER NOT NULL, mark BLOB NOT NULL) STRICT
-        """,
-        // Texts without a checksum may be corrupt already: a scan compares each with its card.
-        "DELETE FROM place",
-      ]
-    case .keys:
-      [
-        """
-        CREATE TABLE IF NOT EXISTS secret (
-          space BLOB NOT NULL, public BLOB NOT NULL, sealed BLOB NOT NULL,
-          PRIMARY KEY (space, public)) STRICT, WITHOUT ROWID
-        """
-      ]
-    }
+    let all: [MemoryTable] =
+      switch self {
+      case .texts:
+        [.text, .missing, .expiry, .checkpoint, .salvaged] + MemoryTable.catalog
+          + [.tombstoneCheckpoint]
+      case .keys: [.secret, .salvaged]
+      }
+    return all.filter { MemoryMigrations.hasTable($0.name, in: version) }
   }
 }
 
@@ -140,7 +94,8 @@ struct MemoryTable: Sendable {
 
   /// The columns for a `SELECT` of whole rows from a file of a version.
   func selection(version: Int64) -> String {
-    columns.map { $0 == "checksum" && version == 0 ? "NULL" : $0 }.joined(separator: ", ")
+    columns.map { MemoryMigrations.hasColumn($0, in: version) ? $0 : "NULL" }
+      .joined(separator: ", ")
   }
 
   /// A row with its checksum, which is computed if it is NULL.

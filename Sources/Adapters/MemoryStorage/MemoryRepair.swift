@@ -51,7 +51,7 @@ package struct MemoryRepair: Sendable {
   func lossFinding(_ file: MemoryFile) -> String? {
     let path = file.path(in: directory)
     guard Files.byteCount(of: path) == 0 else { return CommitMark.loss(at: path) }
-    // A crash can separate the creation of the two. Files before format 10 have no marks.
+    // A crash can separate the creation of the two. Not every stored file has a mark.
     let wasUsed =
       JournalMark.read(of: path) != nil || MemoryFile.allCases.contains(where: hasContent)
     return wasUsed ? "the file is missing or empty" : nil

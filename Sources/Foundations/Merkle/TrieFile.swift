@@ -66,7 +66,7 @@ struct SectionScan {
         at: (next.section..<file.sectionCount).prefix(Self.readAheadMax))[...]
     }
     guard let section = readAhead.first, (depth...256).contains(section.depth),
-      section.count <= min(TrieSection.legacyLeavesMax, file.count - next.leaf)
+      section.count <= min(TrieSection.storedLeavesMax, file.count - next.leaf)
     else { throw TrieFileError.sections }
     let start = next
     var hash = section.hash

@@ -6,8 +6,8 @@ package struct TrieSection: Hashable, Sendable {
   /// The maximum number of leaves per section. Fewer would need more memory for section hashes;
   /// more would make a lookup slower to verify.
   package static let leavesMax = 8
-  /// The limit in files of format version 8 and earlier. An edit splits such a section.
-  static let legacyLeavesMax = 32
+  /// The maximum that a reader accepts. An edit splits a section with more than `leavesMax`.
+  static let storedLeavesMax = 32
 
   /// The prefix length in bits.
   package let depth: Int

@@ -29,7 +29,7 @@ package struct ArchiveHeader: Hashable, Sendable {
   package let previous: ArchiveLink?
   /// The last bundle of each lane that is archived beyond the final cut, here or in a predecessor.
   package let pending: Frontier
-  /// The writer and its state; `nil` before release 0.10.
+  /// The writer and its state, if the archive records them.
   package let origin: ArchiveOrigin?
 
   /// Whether the archive is full rather than incremental.

@@ -13,7 +13,7 @@ internal import Wire
 enum ArchiveFormat {
   /// The first bytes of an archive without memories; the digits are the format version.
   static let magic = Array("SOARCH01".utf8)
-  /// The magic of an archive with memories. Releases that cannot restore memories reject it.
+  /// The magic of an archive with memories.
   static let memoriesMagic = Array("SOARCH02".utf8)
   /// The file extension of archives.
   static let suffix = ".soar"

@@ -166,18 +166,19 @@ struct Exporter {
         + (counts.isEmpty ? "" : ": \(tables)"))
   }
 
-  /// Backfills the tables and columns that an earlier release has not exported. The checkpoint
-  /// changes only at the end, so an interrupted migration starts again.
+  /// Backfills the tables and columns that the sink lacks. The checkpoint changes only at the end,
+  /// so an interrupted migration starts again.
   private func migrate(_ sink: inout any Sink, from checkpoint: Checkpoint?) throws {
-    guard let checkpoint, checkpoint.selection == selection.earlierQuery, start != "0",
+    guard let checkpoint, let missing = selection.backfill(for: checkpoint), start != "0",
       start != "oldest"
     else { return }
-    if let query = selection.missingQuery {
+    if !missing.tables.isEmpty {
       console.error("adding new tables and columns to the sink")
       // The sink lacks parts of every question, so none may expire.
       status.update { $0.cursor = "0" }
       try heartbeat.report()
-      var backfill = FeedSource(heartbeat.endpoints, heartbeat.credentials, selection: query)
+      var backfill = FeedSource(
+        heartbeat.endpoints, heartbeat.credentials, selection: missing.query)
       var cursor = "oldest"
       let head = try backfill.choose(for: cursor)
       while (ChangeCursor(cursor)?.height ?? 0) <= head {
@@ -206,7 +207,7 @@ struct Exporter {
     // Any other cursor would skip the earlier rows of added tables.
     guard
       start == "0" || start == "oldest"
-        || [selection.query, selection.earlierQuery].contains(checkpoint.selection)
+        || checkpoint.selection == selection.query || selection.backfill(for: checkpoint) != nil
     else {
       throw WorkFailure(
         "the sink was filled with \(checkpoint.selection): keep them, or use --after oldest")

@@ -10,28 +10,11 @@ internal import SwarmState
 /// height is unknown, rows below `export_cursor.mixed_below` move when a different one replaces
 /// them.
 enum LostRows {
-  /// Takes a schema from version 2 to 3. Earlier exporters left lost rows among the others.
-  static let migration = """
-    CREATE TABLE lost_rows (
-      lost_at timestamptz NOT NULL, table_name text NOT NULL, data jsonb NOT NULL);
-    CREATE INDEX ON answers (agent, question);
-    CREATE INDEX ON debates (agent);
-    ALTER TABLE export_cursor ADD mixed_below bigint NOT NULL DEFAULT 0;
-    UPDATE export_cursor SET version = 3, mixed_below = height_offset;
-    \(tables.filter(\.isPartitioned).map { move($0, where: isRepeated) }.joined());
-    """
-
   /// The number of lost rows of each table.
   static let counts = "SELECT table_name, count(*) FROM lost_rows GROUP BY 1 ORDER BY 1"
 
   /// A restore does not undo a notice: the sink applies it to the rows that come back.
   static let tables = FeedTable.all.filter { $0.name != FeedTable.erasures.name }
-
-  private static let isRepeated = """
-    (SELECT mixed_below FROM export_cursor) > 0 AND EXISTS (
-      SELECT FROM answers AS later
-      WHERE (later.agent, later.question) = (old.agent, old.question) AND later.height > old.height)
-    """
 
   /// Moves the rows above the height `$1`.
   static func moveAbove(_ table: FeedTable) -> String { move(table, where: "old.height > $1") }
@@ -88,7 +71,7 @@ enum LostRows {
     ]
   }
 
-  private static func move(_ table: FeedTable, using other: String? = nil, where condition: String)
+  static func move(_ table: FeedTable, using other: String? = nil, where condition: String)
     -> String
   {
     // The profile of an erased agent is not sent again, and its old one must not be kept.

@@ -1,81 +1,14 @@
 internal import ExecutionCore
-internal import LedgerService
+package import LedgerService
+internal import Migrations
 internal import Records
 internal import SwarmState
 
 /// The SQL of an export's schema. Every name in it is a constant or has been validated.
 enum PostgresSchema {
-  static var version: Int { migrations.count + 1 }
-
-  static let creation =
-    FeedTable.initial.map(\.creation).joined() + """
-      CREATE INDEX ON answers (question);
-      CREATE INDEX ON outcomes (\(minute("decided_at")));
-      CREATE TABLE nodes (node text PRIMARY KEY, name text NOT NULL, region text NOT NULL);
-      CREATE TABLE activity_1min (
-        minute timestamptz, node text, answers bigint NOT NULL, confidence_sum numeric NOT NULL,
-        PRIMARY KEY (minute, node));
-      CREATE TABLE export_cursor (
-        version integer PRIMARY KEY, cursor text NOT NULL, selection text NOT NULL,
-        updated_at timestamptz NOT NULL);
-      INSERT INTO export_cursor VALUES (1, '', '', now());
-      CREATE VIEW field_1min AS
-        SELECT minute, region, answers, mean_confidence, (
-          SELECT count(DISTINCT agent) FROM answers WHERE node = ANY (nodes)
-            AND created_at >= minute AND created_at < minute + interval '1 minute'
-        ) AS active_agents
-        FROM (
-          SELECT minute, coalesce(region, '') AS region, sum(answers) AS answers,
-            sum(confidence_sum) / sum(answers) AS mean_confidence, array_agg(node) AS nodes
-          FROM activity_1min LEFT JOIN nodes USING (node) GROUP BY 1, 2) AS totals;
-      CREATE VIEW coherence_1min AS
-        SELECT \(minute("decided_at")) AS minute, count(*) AS questions,
-          avg(margin) AS mean_margin, max(margin) AS peak_margin
-        FROM outcomes WHERE decided_at IS NOT NULL GROUP BY 1;
-      CREATE VIEW agent_accuracy_daily AS
-        SELECT date_bin('1 day', truths.created_at, 'epoch') AS day, agent,
-          count(*) AS resolved_answers,
-          count(*) FILTER (WHERE answers.answer_key = truths.answer_key) AS exact_matches
-        FROM truths JOIN answers USING (question) WHERE agent <> resolver GROUP BY 1, 2;
-      """
-
-  /// The steps from version 1, in which a new schema starts too.
-  static let migrations = [
-    decisionsMigration, LostRows.migration, respondentsMigration, labelsMigration,
-  ]
-
-  private static let decisionsMigration =
-    FeedTable.all.dropFirst(FeedTable.initial.count).map(\.creation).joined()
-    + FeedTable.changed.map(\.additions).joined() + """
-      CREATE VIEW votes AS
-        SELECT question, vote.* FROM weights, jsonb_to_recordset(votes) AS vote (
-          agent uuid, stage text, group_index integer, weight numeric, independence numeric,
-          resolved_answers bigint, correct bigint, share numeric, similarity numeric);
-      CREATE VIEW panel_results AS
-        SELECT id AS consultation, panel, asked_everyone, ended_at, member.*
-        FROM consultations, jsonb_to_recordset(members) AS member (
-          agent uuid, answered boolean, correct boolean, input_tokens bigint, output_tokens bigint);
-      ALTER TABLE export_cursor ADD height_offset bigint NOT NULL DEFAULT 0;
-      UPDATE export_cursor SET version = 2;
-      """
-
-  /// A lost row gets the column too, or it would never equal the row that comes back.
-  private static let respondentsMigration = """
-    ALTER TABLE questions ADD IF NOT EXISTS respondents jsonb;
-    UPDATE lost_rows SET data = '{"respondents": null}' || data WHERE table_name = 'questions';
-    UPDATE export_cursor SET version = 4;
-    """
-
-  private static let labelsMigration = """
-    ALTER TABLE questions ADD IF NOT EXISTS tags jsonb, ADD IF NOT EXISTS metadata text;
-    ALTER TABLE truths ADD IF NOT EXISTS replaced jsonb, ADD IF NOT EXISTS corrected_by uuid,
-      ADD IF NOT EXISTS corrected_at timestamptz;
-    UPDATE lost_rows SET data = '{"tags": null, "metadata": null}' || data
-      WHERE table_name = 'questions';
-    UPDATE lost_rows SET data = '{"replaced": null, "corrected_by": null, "corrected_at": null}'
-      || data WHERE table_name = 'truths';
-    UPDATE export_cursor SET version = 5;
-    """
+  /// The step at index `n` takes a schema from version `n` to the next; 0 is an empty one.
+  static let migrations = SinkMigrations.steps(for: FeedTable.all)
+  static var version: Int { migrations.count }
 
   /// The statements that apply notices of one kind; `$1` is the array of their IDs.
   static func erasure(of kind: ErasureKind) -> [String] {
@@ -132,7 +65,7 @@ enum PostgresSchema {
   }
 }
 
-extension FeedTable {
+extension FeedTable: SinkTable {
   /// Whether it is insert-only and partitioned by month.
   var isPartitioned: Bool { name == "answers" }
   /// Whether the table gets an extra column for the height of a change.
@@ -220,14 +153,17 @@ extension FeedTable {
       .joined(separator: ", ")
   }
 
-  fileprivate var additions: String {
+  package var additions: String {
     columns.map { "ALTER TABLE \(name) ADD IF NOT EXISTS \($0.name) \($0.kind.sql);" }.joined()
   }
 
-  fileprivate var creation: String {
+  package var creation: String {
     "CREATE TABLE \(name) (\(definitions(height: "bigint NOT NULL")), PRIMARY KEY (\(key)))"
       + (isPartitioned ? " PARTITION BY RANGE (created_at);" : ";")
   }
+
+  /// Returns the statement that moves rows to `lost_rows`.
+  package func loss(where condition: String) -> String { LostRows.move(self, where: condition) }
 }
 
 extension FeedTable.Kind {

@@ -34,7 +34,7 @@ final class PostgresSink: Sink {
     if try connection.query(
       "SELECT 1 FROM pg_tables WHERE schemaname = $1 AND tablename = 'export_cursor'", [schema]
     ).isEmpty {
-      try connection.execute(PostgresSchema.creation + PostgresSchema.migrations.joined())
+      try connection.execute(PostgresSchema.migrations.joined())
     }
     guard
       let row = try connection.query("SELECT version, cursor, selection FROM export_cursor").first
@@ -54,8 +54,8 @@ final class PostgresSink: Sink {
         checkpoint?.selection ?? "",
       ])
     guard let stored = updatedRows.first?[0] else { throw FencedError() }
-    // Not at opening: a run that fails its checks must leave the sink to the earlier release.
-    for migration in PostgresSchema.migrations.dropFirst(try Self.version(stored) - 1) {
+    // Not at opening: a run that fails its checks must leave the sink unchanged.
+    for migration in PostgresSchema.migrations.dropFirst(try Self.version(stored)) {
       try connection.execute(migration)
     }
     try updateOffset(for: page)

@@ -7,7 +7,7 @@ package import Records
 
 /// A summary of the memories that a set of archives restores.
 package struct MemoryReport: Hashable, Sendable {
-  /// Whether the chain was made with memories: it is encrypted, and by version 0.8.0 or later.
+  /// Whether the chain was made with memories, which only encrypted archives can have.
   package internal(set) var isIncluded = false
   /// The number of spaces with a decrypted key.
   package internal(set) var spaces = 0

@@ -1,3 +1,4 @@
+internal import Migrations
 internal import SwarmRuntime
 internal import LaneStorage
 internal import Configuration
@@ -79,10 +80,7 @@ struct NodeConversion {
     for path in roots.flatMap(NodeConversion.files) where Files.exists(path) {
       if try convert(path) { didConvert(path) }
     }
-    // Earlier releases kept the list of peers with the data.
-    if Files.exists("\(node.directory)/peers"), !Files.areSame(node.directory, node.data) {
-      try Files.removeIfPresent("\(node.data)/peers")
-    }
+    try PeersMigration.removeSuperseded(node: node.directory, data: node.data)
     try node.wrapSecrets(under: master)
     try Files.remove(node.conversionMarker)
   }

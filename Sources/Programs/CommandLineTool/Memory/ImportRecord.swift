@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Migrations
 internal import Primitives
 internal import Records
 
@@ -38,8 +39,10 @@ struct ImportRecord {
         try emit(ImportRecord(line: line, list: list, value: item))
       }
     }
-    guard isComplete, memory["useLog"] == nil else { return }
-    try usesOfTotals(memory) { try emit(ImportRecord(line: line, list: .uses, value: $0)) }
+    guard isComplete, let id = memory["id"], isID(id) else { return }
+    try MemoryExportMigration.uses(of: memory) {
+      try emit(ImportRecord(line: line, list: .uses, value: $0))
+    }
   }
 
   private static func items(_ name: String, of memory: JSONValue) throws -> [JSONValue] {
@@ -59,21 +62,6 @@ struct ImportRecord {
 
   private static func isID(_ value: JSONValue) -> Bool {
     value.string.flatMap { MemoryID(text: $0) } != nil
-  }
-
-  /// Synthesizes uses that add up to the totals, since versions before 0.8.0 export only totals.
-  private static func usesOfTotals(_ memory: JSONValue, _ emit: (JSONValue) throws -> Void) throws {
-    guard let id = memory["id"], isID(id), let count = memory["uses"]?.integer, count > 0 else {
-      return
-    }
-    for ordinal in 1...count {
-      try emit([
-        "memory": id, "ordinal": .integer(ordinal),
-        "success": .bool(ordinal <= memory["successes"]?.integer ?? 0),
-        "reward": memory["meanReward"] ?? .null, "latencyMs": memory["meanLatencyMs"] ?? .null,
-        "tokensUsed": memory["meanTokensUsed"] ?? .null,
-      ])
-    }
   }
 }
 

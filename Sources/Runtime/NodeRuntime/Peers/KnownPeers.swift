@@ -1,4 +1,5 @@
 internal import Configuration
+internal import Migrations
 internal import Platform
 internal import Primitives
 internal import Records
@@ -75,10 +76,9 @@ enum KnownPeers {
   private static func lines(
     _ configuration: NodeConfiguration
   ) -> [(member: NodeID, address: String, name: String?)] {
-    // Earlier releases have the file in the data directory.
     let bytes =
       Files.contents(of: Files.resolve(fileName, in: configuration.directory))
-      ?? Files.contents(of: Files.resolve(fileName, in: configuration.dataDirectory)) ?? []
+      ?? PeersMigration.contents(inData: configuration.dataDirectory) ?? []
     return String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).compactMap {
       let words = $0.split(separator: " ").map(String.init)
       guard (2...3).contains(words.count), let raw = Hexadecimal.bytes(words[0]),

@@ -74,7 +74,7 @@ final class ErasureSweep {
       sweep = (time, .snapshots)
     }
     guard let (time, stage) = sweep, !isStepRunning else { return }
-    // Only pages from before release 0.10 need cleaning, and only once.
+    // Every write cleans its page, so the pages already on disk need it only once.
     let isFirst = sweptThrough == 0
     switch stage {
     case .snapshots: removeSnapshots(before: time, agedThrough: now - schedule.history, stores)
