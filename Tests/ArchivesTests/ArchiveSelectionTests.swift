@@ -39,7 +39,7 @@ struct ArchiveSelectionTests {
   private func write(_ backups: [Backup]) throws -> [ArchiveSummary] {
     var last: [UInt64: ArchiveSummary] = [:]
     return try backups.map { backup in
-      var state = ControlState()
+      var state = ControlState(protocolVersion: chain.genesis.controlProtocolVersion)
       for value in 1...backup.revision {
         _ = state.bootstrap(.put(key: try #require(ControlName("k")), value: [UInt8(value)]))
       }

@@ -70,9 +70,10 @@ package struct ClusterArchives {
     name: String, archives: Result<ArchiveSet, any Error>?
   )] {
     let header = main.controlSource.header
-    let state = try main.control() ?? ControlState()
+    let stored = try main.control()
+    let state = stored ?? ControlState(protocolVersion: ProtocolVersion.latest)
     let terminated = Set(state.tombstones.map { ChainID(cluster: header.cluster, swarm: $0) })
-    let hasInventory = state.supportsRecovery || !state.swarms.isEmpty
+    let hasInventory = stored != nil && (state.supportsRecovery || !state.swarms.isEmpty)
     let current = catalog.archives.filter { archive in
       let other = archive.header
       guard other.cluster == header.cluster, other.chain != header.chain,

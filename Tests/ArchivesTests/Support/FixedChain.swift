@@ -38,13 +38,15 @@ struct FixedChain {
         transport: try #require(NetworkAddress("127.0.0.1:\(4_000 + index)")),
         api: try #require(NetworkAddress("127.0.0.1:\(8_000 + index)")))
     }
-    genesis = try Genesis(name: name, createdMilliseconds: FixedChain.start, voters: voters)
+    genesis = try Genesis(
+      name: name, createdMilliseconds: FixedChain.start, voters: voters, protocolVersion: nil)
     let trust = try #require(genesis.ledgerTrust)
     chain = trust.chain
     validators = trust.validators
     var changes = LedgerChanges()
     var ledger = Ledger(
-      chain: chain, epoch: 1, validators: validators, timestamp: FixedChain.start, into: &changes)
+      chain: chain, epoch: 1, validators: validators, timestamp: FixedChain.start,
+      protocolVersion: genesis.chainProtocolVersion, into: &changes)
     for height in 1...FixedChain.lastHeight {
       let bundles = (0...height % 2).map { _ in bundle(lane: Int(height % 3), height) }
       let block = block(height, bundles, root: ledger.root)
@@ -135,7 +137,11 @@ struct FixedChain {
 
   // MARK: Records
 
-  var control: [UInt8] { ControlState(founders: genesis.voters.map(\.node)).snapshotBytes }
+  var control: [UInt8] {
+    ControlState(
+      founders: genesis.voters.map(\.node), protocolVersion: genesis.controlProtocolVersion
+    ).snapshotBytes
+  }
 
   /// The first records of every archive.
   var preamble: [ArchiveRecord] { [.genesis(genesis.json), .control(control)] }

@@ -39,7 +39,7 @@ struct FixedLedger {
         api: try unwrap(NetworkAddress("[::1]:\(8_000 + index)")))
     }
     genesis = try Genesis(
-      name: "fixed", createdMilliseconds: 1_900_000_000_000, voters: voters)
+      name: "fixed", createdMilliseconds: 1_900_000_000_000, voters: voters, protocolVersion: nil)
     let swarm = SwarmID(named: "main", in: genesis.cluster)
     chain = ChainID(cluster: genesis.cluster, swarm: swarm)
     first = try unwrap(ValidatorSet(keys[0..<4].map { NodeID(key: $0.publicKey) }))

@@ -11,8 +11,6 @@ package import Wire
 /// It has no field for recipients: the member reads them from its own copy of the cluster setting
 /// `backupRecipients`. An empty request only tests whether the member responds.
 package struct BackupRequest: Equatable, Sendable {
-  /// The protocol version that introduced the request.
-  package static let protocolVersion: UInt16 = 7
   /// The maximum number of keys, and of memories, in one request.
   package static let countMax = 1_000
 
