@@ -1,3 +1,4 @@
+import BFTCore
 import ControlCore
 import CoreKit
 import Crypto
@@ -24,35 +25,51 @@ struct Cluster {
   var isLost: (Int, Int, ControlMessage) -> Bool = { _, _, _ in false }
   var replies: [UInt64: ControlReply] = [:]
   var disconnects: [(node: Int, reason: String)] = []
+  /// The versions of the peers that were refused as too old.
+  var refusedVersions: [UInt16] = []
+  /// The own bundles that each node has stored.
+  var bundleCounts: [Int]
   private var effects: [NodeEffects]
+  private var chains: [EmptyChain] = []
 
   /// Creates the nodes. The last `edgeCount` are not initial members, and start as edges.
+  ///
+  /// With a `chainVersion` the initial members validate a chain. `supportedVersions` are those of
+  /// the nodes' binaries, and `absent` nodes have never been heard from.
   init(
     _ count: Int, incarnations: [UInt64]? = nil, recoveries: [ControlRecovery]? = nil,
-    protocolVersion: UInt16 = 1,
-    edgeCount: Int = 0
+    protocolVersion: UInt16 = ProtocolVersion.latest, edgeCount: Int = 0,
+    chainVersion: UInt16? = nil, supportedVersions: [UInt16]? = nil, absent: Set<Int> = []
   ) throws {
     let keys = (0..<count).map { SigningKey(seed: Digest(words: 7, 7, 7, UInt64($0))) }
     ids = keys.map { NodeID(key: $0.publicKey) }
     effects = Array(repeating: NodeEffects(), count: count)
+    bundleCounts = Array(repeating: 0, count: count)
+    isolated = absent
     let cluster = ClusterID(digest: Digest(words: 1, 2, 3, 4))
     for (index, key) in keys.enumerated() {
       let attributes = try #require(
         MemberAttributes(
           address: "n\(index)", apiAddress: "", region: "", zone: "",
           role: index < count - edgeCount ? .voter : .edge,
-          protocolVersion: protocolVersion == 1 ? 1 : ProtocolVersion.latest))
+          protocolVersion: supportedVersions?[index] ?? ProtocolVersion.latest))
       var control = ControlPlaneConfiguration(
         node: ids[index], cluster: cluster, founders: ids.dropLast(edgeCount),
         attributes: attributes,
         seed: UInt64(index + 1))
       control.commandsMax = 8
       control.initialVersion = protocolVersion
-      let swarm = SwarmConfiguration(
+      var swarm = SwarmConfiguration(
         key: key, epoch: Identifier(high: 1, low: UInt64(index)), cluster: cluster,
         swarm: SwarmID(named: "tests", in: cluster), seed: UInt64(index))
       let start = Cluster.moment(.origin)
       var stored = SwarmRecovery()
+      if let chainVersion {
+        let chain = try EmptyChain(validators: control.founders, version: chainVersion)
+        swarm.finality = chain.configuration(key: key)
+        stored.finality = chain.recovery
+        chains.append(chain)
+      }
       for (edgeIndex, edge) in ids.suffix(edgeCount).enumerated() {
         let announcement = MemberAnnouncement(
           node: edge, role: .learner, transportAddress: "192.0.2.1:1",
@@ -72,6 +89,18 @@ struct Cluster {
     }
     for from in 0..<count {
       for to in 0..<count where to != from {
+        handle(.connected(peer(from, to), ids[to]), at: from)
+      }
+    }
+    pump()
+  }
+
+  /// Ends a node's isolation, with new connections.
+  mutating func reconnect(_ index: Int) {
+    isolated.remove(index)
+    for other in machines.indices where other != index {
+      for (from, to) in [(index, other), (other, index)] {
+        handle(.disconnected(peer(from, to)), at: from)
         handle(.connected(peer(from, to), ids[to]), at: from)
       }
     }
@@ -112,8 +141,10 @@ struct Cluster {
   private mutating func performEffects(_ index: Int) -> Bool {
     let pending = effects[index]
     effects[index].removeAll()
-    var isIdle = true
+    var isIdle = perform(pending.main.finality, of: index)
+    refusedVersions += pending.control.outdated.map(\.version)
     if let batch = pending.main.batch {
+      bundleCounts[index] += batch.bundles.count
       handle(.swarm(.main, .durable(through: batch.sequence)), at: index)
       isIdle = false
     }
@@ -139,6 +170,26 @@ struct Cluster {
       isIdle = false
     }
     return isIdle
+  }
+
+  /// Performs the effects of a node's finality plane; returns whether there were none.
+  private mutating func perform(_ pending: FinalityPlaneEffects, of index: Int) -> Bool {
+    var events: [(node: Int, event: FinalityPlaneEvent)] = []
+    if let step = pending.journal { events.append((index, .journalled(through: step.sequence))) }
+    if !pending.execute.isEmpty {
+      events.append((index, .executed(chains[index].execute(pending.execute))))
+    }
+    for request in pending.blockRequests {
+      events.append((index, .blocksLoaded(chains[index].range(request), to: request.peer)))
+    }
+    for send in pending.sends {
+      let to = node(index, send.peer)
+      guard isolated.isDisjoint(with: [index, to]), let message = chains[to].check(send.message)
+      else { continue }
+      events.append((to, .received(message, from: peer(to, index))))
+    }
+    for (node, event) in events { handle(.swarm(.main, .finality(event)), at: node) }
+    return events.isEmpty
   }
 
   /// Returns the Raft state that a node would recover after a crash.

@@ -25,12 +25,12 @@ import Testing
     cluster.read(92, .get(key: try #require(ControlName("a"))), .local, at: edge)
     #expect(cluster.value(92) == "1")
     let control = cluster.machines[edge].control
-    #expect(control.leaderNode != nil && !control.isEdgeWithoutLog)
+    #expect(control.leaderNode != nil)
     #expect(control.state.settings.writesPerMinute == 1)
   }
 
   @Test func `a voter that becomes an edge keeps the log, and can vote again`() throws {
-    var cluster = try Cluster(4, protocolVersion: 7)
+    var cluster = try Cluster(4)
     _ = try cluster.elect()
     cluster.advance(milliseconds: 1_000)
     cluster.submit(1, .setMember(cluster.ids[3], role: .edge), at: 0)
@@ -43,7 +43,7 @@ import Testing
   @Test func `a node started as an edge gets that role and is not promoted to fill a vacancy`()
     throws
   {
-    var cluster = try Cluster(4, incarnations: [0, 0, 0, 9], protocolVersion: 7, edgeCount: 1)
+    var cluster = try Cluster(4, incarnations: [0, 0, 0, 9], edgeCount: 1)
     #expect(try role(of: 3, in: &cluster) == .learner)
     #expect(cluster.machines[3].control.desiredRole(of: cluster.ids[3]) == .edge)
     try expectServing(3, in: &cluster)
@@ -54,19 +54,5 @@ import Testing
     // The operator's choice overrides the node's own configuration.
     cluster.submit(2, .setMember(cluster.ids[3], role: .voter), at: 0)
     #expect(try role(of: 3, in: &cluster) == .voter)
-  }
-
-  @Test func `an edge is outside Raft at protocol version 6, and catches up at 7`() throws {
-    var cluster = try Cluster(4, protocolVersion: 6)
-    _ = try cluster.elect()
-    cluster.advance(milliseconds: 1_000)
-    cluster.submit(1, .setMember(cluster.ids[3], role: .edge), at: 0)
-    #expect(try role(of: 3, in: &cluster) == .absent)
-    #expect(cluster.machines[3].control.isEdgeWithoutLog)
-    let leader = try cluster.elect()
-    cluster.submit(2, .setSetting(.rules, value: 7), at: leader)
-    #expect(try role(of: 3, in: &cluster) == .learner)
-    #expect(cluster.machines[3].control.protocolVersion == 7)
-    try expectServing(3, in: &cluster)
   }
 }

@@ -5,8 +5,8 @@ import Records
 import Testing
 
 extension SwarmRig {
-  fileprivate init(protocolVersion: UInt16) throws {
-    try self.init(3, protocolVersion: protocolVersion)
+  fileprivate init() throws {
+    try self.init(3)
     syncMilliseconds = 2
   }
 
@@ -35,13 +35,13 @@ extension SwarmRig {
 /// The commit delay and lazy syncs, in virtual time.
 struct PacingTests {
   @Test func `a lone writer has no commit delay, and peers sync each of its bundles`() throws {
-    var swarm = try SwarmRig(protocolVersion: 7)
+    var swarm = try SwarmRig()
     for _ in 0..<100 { #expect(try swarm.latency(.local) == 2) }
     #expect(swarm.syncCount(at: 1) == 100)
   }
 
   @Test func `writers that return one by one share a bundle, and the last one waits once`() throws {
-    var swarm = try SwarmRig(protocolVersion: 7)
+    var swarm = try SwarmRig()
     try swarm.run(writers: 4, milliseconds: 200)
     #expect(
       swarm.acknowledged.count > 150 && swarm.syncCount(at: 0) <= swarm.acknowledged.count / 4 + 1)
@@ -50,14 +50,14 @@ struct PacingTests {
   }
 
   @Test func `after a pause a lone writer is not delayed for earlier ones`() throws {
-    var swarm = try SwarmRig(protocolVersion: 7)
+    var swarm = try SwarmRig()
     try swarm.run(writers: 4, milliseconds: 300)
     for _ in 0..<1_100 { try swarm.tick() }
     for _ in 0..<5 { #expect(try swarm.latency(.local) == 2 && swarm.machines[1].heldBatch == nil) }
   }
 
   @Test func `a pause ends lazy syncing even if several writers follow it`() throws {
-    var swarm = try SwarmRig(protocolVersion: 7)
+    var swarm = try SwarmRig()
     try swarm.run(writers: 4, milliseconds: 300)
     for _ in 0..<1_100 { try swarm.tick() }
     let before = (own: swarm.syncCount(at: 0), peer: swarm.syncCount(at: 1))
@@ -66,7 +66,7 @@ struct PacingTests {
   }
 
   @Test func `futile waits back off`() throws {
-    var (swarm, delayed) = (try SwarmRig(protocolVersion: 7), 0)
+    var (swarm, delayed) = (try SwarmRig(), 0)
     for _ in 0..<100 {
       try swarm.submit()
       _ = try swarm.latency(.local)
@@ -75,20 +75,17 @@ struct PacingTests {
     #expect((1...12).contains(delayed))
   }
 
-  @Test(arguments: [6, 7] as [UInt16])
-  func `peers sync lazily from version 7 on, and eventually sync everything`(
-    protocolVersion: UInt16
-  ) throws {
-    var swarm = try SwarmRig(protocolVersion: protocolVersion)
+  @Test func `peers sync lazily, and eventually sync everything`() throws {
+    var swarm = try SwarmRig()
     try swarm.run(writers: 2, milliseconds: 600)
     let (own, peer) = (swarm.syncCount(at: 0), swarm.syncCount(at: 1))
-    #expect(own >= 200 && (protocolVersion < 7 ? peer == own : peer <= 33 + 600 / 20))
+    #expect(own >= 200 && peer <= 33 + 600 / 20)
     for _ in 0..<22 { try swarm.tick() }
     #expect(swarm.machines[1].gossip.syncedFrontier == swarm.machines[1].gossip.frontier)
   }
 
   @Test func `a quorum write or a waiting read ends lazy syncing immediately`() throws {
-    var swarm = try SwarmRig(protocolVersion: 7)
+    var swarm = try SwarmRig()
     try swarm.run(writers: 2, milliseconds: 150)
     for _ in 0..<2 where swarm.machines[1].heldBatch == nil { _ = try swarm.latency(.local) }
     try #require(swarm.machines[1].heldBatch != nil)

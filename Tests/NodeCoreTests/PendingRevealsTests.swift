@@ -133,6 +133,27 @@ import Testing
     #expect(swarm.machine.answersPendingReveal == (isRevealed ? 0 : 1))
   }
 
+  @Test func `an answer is kept until the chain reaches the floor, and then revealed`() throws {
+    let (answered, written) = try Self.answered()
+    let peer = NodeID(key: SigningKey(seed: Digest(words: 2, 2, 2, 2)).publicKey)
+    var swarm = try SingleNodeSwarm(
+      answered.machine.tables, withheld: written.withheld, otherValidator: peer, chainVersion: 8)
+    var lifecycle = QuestionLifecycle(
+      askedAt: SingleNodeSwarm.time(0), deadline: SingleNodeSwarm.time(Self.deadline))
+    lifecycle.beginOpening(at: SingleNodeSwarm.time(15))
+    var phases = FinalPhases()
+    phases.record(lifecycle, of: Self.question)
+    swarm.handle(.phases(phases), at: 20)
+    #expect(Self.operations(swarm.endTurn(at: 21)).isEmpty)
+    #expect(swarm.machine.answersPendingReveal == 1)
+
+    var upgraded = try SingleNodeSwarm(
+      swarm.machine.tables, withheld: written.withheld, otherValidator: peer,
+      chainVersion: ProtocolVersion.floor)
+    upgraded.handle(.phases(phases), at: 22)
+    #expect(Self.operations(upgraded.endTurn(at: 23)) == [Self.answer(1).encoded])
+  }
+
   @Test func `a withheld answer is not revealed once the ground truth is known`() throws {
     var (swarm, written) = try Self.answered()
     let resolver = AgentID(high: 1, low: 0)

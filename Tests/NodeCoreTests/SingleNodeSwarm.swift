@@ -20,7 +20,8 @@ struct SingleNodeSwarm {
 
   init(
     _ tables: LiveTables = LiveTables(), withheld: [WithheldOperation] = [],
-    pendingRevealsMax: Int = 65_536, epoch: UInt64 = 1, otherValidator: NodeID? = nil
+    pendingRevealsMax: Int = 65_536, epoch: UInt64 = 1, otherValidator: NodeID? = nil,
+    chainVersion: UInt16 = ProtocolVersion.latest
   ) throws {
     let cluster = ClusterID(digest: .zero)
     var configuration = SwarmConfiguration(
@@ -38,12 +39,11 @@ struct SingleNodeSwarm {
         engine: BFTConfiguration(
           chain: ChainID(digest: .zero), genesis: genesis, key: configuration.key))
       var finality = FinalityRecovery(engine: BFTRecovery())
-      finality.protocolVersion = ActiveVersions(current: Tick.protocolVersion, activations: [])
+      finality.protocolVersion = ActiveVersions(since: chainVersion)
       recovery.finality = finality
     }
     machine = try SwarmMachine(configuration, recovery: recovery, at: SingleNodeSwarm.moment(0))
     (view.members, view.voterSets, view.changes) = ([node], [[node]], 1)
-    view.protocolVersion = ProtocolVersion.initial
     handle(.cluster(view), at: 0)
   }
 

@@ -29,9 +29,7 @@ struct SwarmRig {
   /// The writes that have reached their consistency level.
   private(set) var acknowledged: Set<WriteID> = []
 
-  init(_ count: Int, writesPerMinute: UInt64 = 0, protocolVersion: UInt16 = ProtocolVersion.latest)
-    throws
-  {
+  init(_ count: Int, writesPerMinute: UInt64 = 0) throws {
     let cluster = ClusterID(digest: .zero)
     let keys = (1...UInt64(count)).map { SigningKey(seed: Digest(words: 3, 3, 3, $0)) }
     nodes = keys.map { NodeID(key: $0.publicKey) }
@@ -45,7 +43,6 @@ struct SwarmRig {
           at: Moment(instant: .origin, wallMilliseconds: Self.start)))
     }
     (view.members, view.voterSets, view.changes) = (nodes.sorted(), [nodes], 1)
-    view.protocolVersion = protocolVersion
     try limit(to: writesPerMinute)
     for from in 0..<count {
       for to in 0..<count where to != from {

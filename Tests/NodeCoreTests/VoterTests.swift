@@ -94,7 +94,8 @@ import Testing
     before.submit(3, try Cluster.put("b", "lost"), at: try before.elect())
     var recoveries = before.ids.indices.map(before.recovery(of:))
     let step = try SoleVoter.step(
-      for: before.ids[0], founders: before.ids, replacing: recoveries[0])
+      for: before.ids[0], founders: before.ids, initialVersion: ProtocolVersion.latest,
+      replacing: recoveries[0])
     recoveries[0].hardState = try #require(step.hardState)
     recoveries[0].snapshot = step.installedSnapshot
     recoveries[0].entries = []
@@ -127,7 +128,8 @@ import Testing
     old.advance(milliseconds: 500)
     let state = old.machines[leader].control.state
     let step = try ControlSuccession.step(
-      for: old.ids.reversed(), after: state.snapshotBytes, webhookCursor: "0")
+      for: old.ids.reversed(), after: state.snapshotBytes, webhookCursor: "0",
+      protocolVersion: ProtocolVersion.latest)
     var recovery = ControlRecovery(raftIncarnation: 0)
     recovery.hardState = try #require(step.hardState)
     recovery.snapshot = step.installedSnapshot

@@ -98,12 +98,6 @@ extension SwarmRig {
     func limits() -> [UInt64] {
       cluster.machines.map { $0.swarms[0].tables.recentWrites.perMinute }
     }
-    // All nodes ignore the setting until its protocol version is active.
-    cluster.submit(1, .setSetting(.writesPerMinute, value: 60), at: follower, timeout: 100)
-    cluster.advance(milliseconds: 200)
-    #expect(cluster.replies[1] == .unknown)
-    #expect(limits() == [0, 0, 0])
-    cluster.submit(2, .setSetting(.rules, value: UInt64(ProtocolVersion.latest)), at: leader)
     for (number, value) in [60, 0].enumerated() as EnumeratedSequence<[UInt64]> {
       cluster.submit(UInt64(3 + number), .setSetting(.writesPerMinute, value: value), at: follower)
       cluster.advance(milliseconds: 200)

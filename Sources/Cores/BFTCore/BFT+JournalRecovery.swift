@@ -63,8 +63,7 @@ extension BFT {
     if needsEveryValidator, signingGuard.abstainThrough <= highestView,
       signingGuard[highestView + 1].notarize == nil
     {
-      // The inverted nonce also attests that this node cast no notarize vote in that view. A peer
-      // on protocol version 6 treats it as the reply to another query and ignores it.
+      // The inverted nonce also attests that this node cast no notarize vote in that view.
       effects.sends.append((peer, .recoveryReply(nonce: ~nonce, epoch: epoch, highest: highest)))
     }
   }

@@ -1,7 +1,6 @@
 internal import Records
 
-/// Consent to a higher protocol version, which validators give automatically once every member
-/// supports it.
+/// Consent to a higher protocol version, which validators give automatically.
 extension BFT {
   /// Whether this node can consent to a version and has not done so in this epoch.
   package func owesConsent(toVersion version: UInt16) -> Bool {

@@ -40,7 +40,7 @@ package enum BFTEvent: Sendable {
   indirect case unconfirmed(EpochEnd?)
   /// This node's operator consents to a change of validators.
   case proposeChange(added: [NodeID], removed: [NodeID])
-  /// Every member supports this protocol version, which is higher than the active one.
+  /// The chain should rise to this protocol version, which is higher than the active one.
   case consentToVersion(UInt16)
   /// The operator instructs this node to nullify the views in which it may have voted before it
   /// lost its journal.

@@ -29,9 +29,6 @@ package enum BlockDemand: Hashable, Sendable {
   case bundle(LanePosition)
   /// A request for a header that certifies the state root at this height or later.
   case root(height: UInt64)
-
-  /// The first protocol version in which blocks wait for demand.
-  package static let requiredVersion: UInt16 = 7
 }
 
 /// A BFT consensus message.
@@ -120,32 +117,5 @@ extension FinalityMessage {
       .handover, .handoverCertificate, .upgradeConsent, .wanted:
       false
     }
-  }
-}
-
-extension FinalityMessage {
-  /// The protocol version needed to decode the message. Consent to a higher version is sent only to
-  /// peers that support it.
-  package var requiredVersion: UInt16 {
-    switch self {
-    case .proposal(let proposal): FinalityMessage.requiredVersion(of: [proposal.block])
-    case .block(let block): FinalityMessage.requiredVersion(of: [block])
-    case .segment(let blocks, _): FinalityMessage.requiredVersion(of: blocks)
-    case .wanted: BlockDemand.requiredVersion
-    case .upgradeConsent(let vote): vote.statement.protocolVersion ?? ProtocolVersion.initial
-    case .vote, .certificate, .status, .certificateRequest, .blockRequest, .heightRequest,
-      .recoveryQuery, .recoveryReply, .consent, .handover, .handoverCertificate:
-      ProtocolVersion.initial
-    }
-  }
-
-  private static func requiredVersion(of blocks: [Block]) -> UInt16 {
-    var highest = ProtocolVersion.initial
-    for block in blocks {
-      for case .upgrade(let consent) in block.body.transactions {
-        highest = max(highest, consent.statement.protocolVersion ?? highest)
-      }
-    }
-    return highest
   }
 }

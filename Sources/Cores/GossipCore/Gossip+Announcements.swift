@@ -105,12 +105,6 @@ extension Gossip {
     guard !updates.isEmpty else { return }
     for entry in updates { peers[peerIndex].announced[entry.lane] = entry }
     effects.sends.append(
-      .init(peer: peers[peerIndex].index, message: taggedWithVoters(.progress(updates))))
-  }
-
-  /// Tags a hello or progress message with the voter configuration that this node knows.
-  func taggedWithVoters(_ message: GossipMessage) -> GossipMessage {
-    guard let voters else { return message }
-    return .withVoters(voters, message)
+      .init(peer: peers[peerIndex].index, message: .withVoters(voters, .progress(updates))))
   }
 }

@@ -25,7 +25,7 @@ extension Gossip {
     for entry in progress { peers[index].announced[entry.lane] = entry }
     let hello = GossipMessage.Hello(
       version: GossipMessage.version, cluster: cluster, swarm: swarm, progress: progress)
-    effects.sends.append(.init(peer: peer, message: taggedWithVoters(.hello(hello))))
+    effects.sends.append(.init(peer: peer, message: .withVoters(voters, .hello(hello))))
     for lane in lanes {
       if case .equivocation(let proof) = lane.fault {
         effects.sends.append(.init(peer: peer, message: .proof(proof)))
@@ -112,10 +112,10 @@ extension Gossip {
   }
 
   /// Sets the Raft voter configuration that this node knows.
-  package mutating func setVoters(_ version: VotersVersion?) {
+  package mutating func setVoters(_ version: VotersVersion) {
     guard version != voters else { return }
     // The configuration was rolled back, so resend the progress that was tagged with it.
-    if let version, let voters, version.index <= voters.index {
+    if version.index <= voters.index {
       for index in peers.indices { peers[index].announced.removeAll() }
     }
     voters = version

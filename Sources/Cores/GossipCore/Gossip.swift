@@ -60,8 +60,8 @@ package struct Gossip: Sendable {
   var lanes: [LaneState]
   var laneIndexes: SortedMap<LaneID, Int>
   var peers: [PeerState] = []
-  /// The known voter configuration; `nil` if the active protocol version does not send it to peers.
-  package internal(set) var voters: VotersVersion?
+  /// The known voter configuration.
+  package internal(set) var voters = VotersVersion(index: 0, contentHash: 0)
   /// The index of each known peer.
   var peerIndexes = SortedMap<NodeID, Int>()
   var routes = RelayRoutes.direct
@@ -191,7 +191,7 @@ package struct Gossip: Sendable {
   /// nothing about that majority. The same voters under a later index do count: a node that starts
   /// from a Raft snapshot knows them by the snapshot's index.
   package func quorumSynced(_ lane: LaneID, by node: NodeID) -> UInt64 {
-    if let voters, let peer = peerIndexes[node], let reported = peers[peer].voters[lane],
+    if let peer = peerIndexes[node], let reported = peers[peer].voters[lane],
       reported.index >= voters.index, reported.contentHash != voters.contentHash
     {
       return 0

@@ -44,11 +44,10 @@ package enum GossipMessage: Hashable, Sendable {
   case progress([LaneProgress])
   /// Proof that a lane forked.
   indirect case proof(EquivocationProof)
-  /// A hello or progress message tagged with the sender's voter configuration; since protocol
-  /// version 2.
+  /// A hello or progress message tagged with the sender's voter configuration. This node sends
+  /// them only so, but a peer at the version floor omits the tag while it replays its ledger.
   indirect case withVoters(VotersVersion, GossipMessage)
-  /// A hint, since protocol version 7: whether acknowledgements of the sender's bundles may be
-  /// delayed.
+  /// A hint: whether acknowledgements of the sender's bundles may be delayed.
   case lazy(Bool)
 
   /// The handshake of a connection.

@@ -1,13 +1,13 @@
 extension MembershipMessage {
   /// The lowest sequence number that is a clock reading, in milliseconds since 1970 (the year
-  /// 2004). Versions that send no clock count from 1.
+  /// 2004). A node that has no clock reading counts from 1.
   private static let clockMin: UInt64 = 1 << 40
 
   /// Returns the sender's clock in milliseconds since 1970, if the message has a fresh reading.
   ///
   /// Only the sender interprets a ping's sequence number. Deriving it from the clock gives every
-  /// receiver a clock sample in a format that all versions can decode. The messages of a probe's
-  /// indirect phase repeat the number of its first ping, which can be many seconds old.
+  /// receiver a clock sample without another field. The messages of a probe's indirect phase
+  /// repeat the number of its first ping, which can be many seconds old.
   package func clockMilliseconds(over channel: MembershipChannel) -> UInt64? {
     guard channel == .datagram, case .ping(let sequence, _, _) = body else { return nil }
     return sequence >= MembershipMessage.clockMin ? sequence : nil

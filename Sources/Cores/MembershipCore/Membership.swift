@@ -150,6 +150,8 @@ package struct Membership: ProtocolCore {
     case .disconnected(let peer): disconnect(peer, at: now)
     case .silent(let peer): if order.contains(peer) { prioritizeProbe(peer) }
     case .crashHint(let peer): handleCrashHint(peer, at: now, into: &effects)
+    case .refused(let peer, let attributes):
+      if let index = index(of: peer) { entries[index].attributes = attributes }
     case .received(let message, let peer, let channel):
       receive(message, from: peer, over: channel, at: now, into: &effects)
     case .incarnationPersisted(let reserved):

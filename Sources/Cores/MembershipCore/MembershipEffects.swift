@@ -22,9 +22,6 @@ package struct MembershipEffects: Sendable {
 
   /// A member that responded to a probe only through others.
   package struct BrokenLink: Hashable, Sendable {
-    /// The protocol version from which nodes relay each other's packets.
-    package static let protocolVersion: UInt16 = 8
-
     package let node: NodeID
     /// The members that reach both ends, fastest first.
     package let relays: [NodeID]

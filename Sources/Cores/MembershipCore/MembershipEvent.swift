@@ -26,6 +26,8 @@ package enum MembershipEvent: Sendable {
   case disconnected(NodeID)
   /// A node's host reported that no process is listening.
   case crashHint(NodeID)
+  /// A node's connection was refused. Its attributes are recorded, but it does not count as alive.
+  case refused(NodeID, MemberAttributes)
   /// Another protocol no longer receives from a node, which is then probed out of turn.
   case silent(NodeID)
   /// A message arrived from a sender that the connection has authenticated.

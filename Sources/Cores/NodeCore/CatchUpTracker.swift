@@ -125,7 +125,6 @@ package struct CatchUpTracker: Sendable {
   // MARK: The Raft log
 
   private static func isLogCurrent(_ control: ControlPlane, at now: Instant) -> Bool {
-    if control.isEdgeWithoutLog { return true }
     guard let freshAt = control.freshAt else { return false }
     // A leader that loses its majority steps down by itself.
     return control.raft.isLeader
@@ -134,7 +133,6 @@ package struct CatchUpTracker: Sendable {
 
   /// Whether the node is listed in its current incarnation, and is a voter if it should be.
   private static func hasRole(_ control: ControlPlane) -> Bool {
-    if control.isEdgeWithoutLog { return true }
     let localMember = control.member
     let configuration = control.raft.configuration
     guard configuration.member(localMember.id) != nil,

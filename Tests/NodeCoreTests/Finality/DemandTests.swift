@@ -10,7 +10,7 @@ struct DemandTests {
   private var rig: PlaneRig
   private var author = LaneAuthor(2)
 
-  init() throws { rig = try PlaneRig(versions: .all) }
+  init() throws { rig = try PlaneRig(demandsBundles: false) }
 
   private mutating func advance(_ milliseconds: UInt64) {
     for _ in 0..<milliseconds / 10 {

@@ -22,11 +22,14 @@ struct PlaneRig {
   var sent: [(peer: PeerIndex, message: FinalityMessage)] = []
   var blockCount = 0
   private var milliseconds: UInt64 = 1
+  /// Whether a client waits for each received bundle to become final.
+  private let demandsBundles: Bool
 
   init(
     cut: [LanePosition] = [], due: UInt64? = nil, backlogMax: Int? = nil, isFollower: Bool = false,
-    versions: ActiveVersions = .released
+    demandsBundles: Bool = true
   ) throws {
+    self.demandsBundles = demandsBundles
     lanes = try LanesRig()
     let genesis = try #require(ValidatorSet([lanes.own.node]))
     let chain = ChainID(cluster: LaneAuthor.cluster, swarm: LaneAuthor.swarm)
@@ -37,7 +40,6 @@ struct PlaneRig {
         validators: genesis)
     ]
     stored.cut = cut
-    stored.protocolVersion = versions
     stored.nextDue = due
     var configuration = FinalityPlaneConfiguration(
       engine: BFTConfiguration(
@@ -60,6 +62,8 @@ struct PlaneRig {
       let before = lanes.effects.delivered.count
       lanes.receive(bundle, isSynced: isSynced)
       for delivered in lanes.effects.delivered[before...] { plane.recordBundle(delivered.value) }
+      let end = LanePosition(lane: bundle.value.header.lane, number: bundle.value.header.number)
+      if demandsBundles { plane.handle(.wanted(.bundle(end)), at: now) }
     }
     plane.markLanesChanged()
   }
@@ -146,7 +150,7 @@ struct FinalityPlaneTests {
     rig.receive(second.write())
     rig.run()
     rig.execute()
-    rig.run(200)
+    rig.run(4_950)
     #expect(rig.blockCount == 1)
     rig.run(100)
     #expect(rig.blockCount == 2)
@@ -247,7 +251,7 @@ struct FinalityPlaneTests {
     #expect(again.outlineRequests.isEmpty && rig.blockCount == 0)
     let outlines = bundles[3...].map { BundleOutline($0.value.signedHeader) }
     rig.plane.handle(.outlines(second.lane, first: 4, outlines), at: rig.now)
-    rig.run()
+    rig.run(300)
     #expect(rig.unexecuted.first?.block.body.advances.map(\.number) == [5])
   }
 }

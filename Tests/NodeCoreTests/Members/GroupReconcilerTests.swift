@@ -12,7 +12,6 @@ struct GroupReconcilerTests {
 
   init() throws {
     var scenario = MemberScenario()
-    scenario.protocolVersion = ChangeTerms.groupVersion
     scenario.down = [4]
     scenario.failureTolerance = 3
     reconciler = try scenario.reconciler()

@@ -193,9 +193,9 @@ extension ConsentRule {
         changes: [.init(kind: .validators, leaver: 3, successor: 4)], validators: [1, 2, 3, 5]),
       consent: nil),
     ConsentRule(
-      rule: "the chain must support membership changes",
+      rule: "the chain must have reached the version floor",
       given: .init(changes: [.init(kind: .validators, leaver: 3, successor: 4)]),
-      versions: .released, consent: nil),
+      versions: ActiveVersions(since: ProtocolVersion.floor - 1), consent: nil),
     ConsentRule(
       rule: "a join must complete first",
       given: .init(changes: [.init(kind: .validators, leaver: 3, successor: 4)]),

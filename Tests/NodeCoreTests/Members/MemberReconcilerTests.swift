@@ -60,7 +60,7 @@ import Testing
   }
 
   @Test func `a voter is not drained while the others have no majority`() throws {
-    var cluster = try Cluster(3, protocolVersion: ChangeTerms.protocolVersion)
+    var cluster = try Cluster(3)
     let leader = try cluster.elect()
     cluster.advance(milliseconds: 1_000)
     let silent = (leader + 1) % 3

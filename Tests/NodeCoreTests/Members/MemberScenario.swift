@@ -44,7 +44,6 @@ struct MemberScenario: Sendable {
   static let cluster = ClusterID(digest: Digest(words: 1, 2, 3, 4))
   private static let nodeCount = 8
 
-  var protocolVersion = ChangeTerms.protocolVersion
   var changes: [Change] = []
   /// The number of initial members, all voters. The other nodes are not in the Raft configuration.
   var founders = 5
@@ -103,7 +102,7 @@ struct MemberScenario: Sendable {
   }
 
   private func reconcilerAfterRoles() throws -> MemberReconciler {
-    var cluster = try Cluster(founders, protocolVersion: protocolVersion)
+    var cluster = try Cluster(founders)
     var observer = 0
     if !roles.isEmpty {
       _ = try cluster.elect()
@@ -154,7 +153,7 @@ extension MemberScenario.Swarm {
       ? SwarmGenesis.nonce(admin: AgentID(high: 1, low: 1)) : Identifier(high: 1, low: 1)
     let genesis = SwarmGenesis(
       cluster: MemberScenario.cluster, name: "alpha", nonce: nonce,
-      protocolVersion: SwarmGenesis.signedVersion, validators: hosts.map(node),
+      protocolVersion: ProtocolVersion.latest, validators: hosts.map(node),
       followsHosts: kind == .followsHosts)
     var settings = SwarmSettings(.testing)
     if isEncrypted { settings.apply([SwarmOptionValue(.encrypted, 1)]) }

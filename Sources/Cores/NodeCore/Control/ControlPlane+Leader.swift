@@ -49,13 +49,11 @@ extension ControlPlane {
     while pending.count < configuration.commandsMax,
       let (lease, renewals) = leases.takeDue(at: now.instant)
     {
-      counters.leasesExpired += 1
+      if isServing { counters.leasesExpired += 1 }
       // Re-arm the timer, to retry if this command is lost.
       leases.arm(lease, renewals: renewals, at: now.instant + ControlPlane.leaderCommandTimeout)
-      submit(
-        nil, state.routed(.expireLease(lease, renewals: renewals), toScopeOf: lease),
-        idempotencyKey: nil,
-        deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now, into: &effects)
+      let expiry = ControlOperation.expireLease(lease, renewals: renewals)
+      submitExpiry(state.routed(expiry, toScopeOf: lease), at: now, into: &effects)
     }
   }
 
@@ -73,36 +71,40 @@ extension ControlPlane {
       guard state.isWaiting(wait.name, wait.lease, wait.wait) else { continue }
       // Re-arm the timer, to retry if this command is lost.
       waits.add(wait, at: now.instant + ControlPlane.leaderCommandTimeout)
-      submit(
-        nil,
-        state.routed(
-          .endWait(name: wait.name, lease: wait.lease, wait: wait.wait, isAbandoned: false),
-          toScopeOf: wait.lease),
-        idempotencyKey: nil,
-        deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now, into: &effects)
+      let expiry = ControlOperation.endWait(
+        name: wait.name, lease: wait.lease, wait: wait.wait, isAbandoned: false)
+      submitExpiry(state.routed(expiry, toScopeOf: wait.lease), at: now, into: &effects)
     }
   }
 
   /// Proposes dropping idempotency keys that are past retention by this leader's clock. A new
   /// leader restarts their age, as with leases.
   mutating func expireIdempotencyKeys(at now: Moment, into effects: inout ControlPlaneEffects) {
-    guard raft.role == .leader, state.allows(.pruneIdempotency(through: 0)) else { return }
+    guard raft.role == .leader else { return }
     if let due = keyAges.nextDue, due > now.instant { return }
     let expired = keyAges.sample(
       at: now.instant, applied: state.appliedIndex, retaining: configuration.idempotencyRetention)
     guard let expired, let oldest = state.oldestIdempotencyIndex, oldest <= expired else { return }
     keyAges.scheduleRecheck(at: now.instant)
-    submit(
-      nil, .pruneIdempotency(through: expired), idempotencyKey: nil,
-      deadline: now.instant + ControlPlane.leaderCommandTimeout,
-      at: now, into: &effects)
+    submitExpiry(.pruneIdempotency(through: expired), at: now, into: &effects)
   }
 
   /// Proposes the timeouts of swarms and their messages, whose deadlines are in cluster time.
   private mutating func expireSwarmTimers(at now: Moment, into effects: inout ControlPlaneEffects) {
     guard let due = state.nextSwarmTimeout, due <= now.wallMilliseconds else { return }
+    submitExpiry(.expireSwarmTimers(at: now.wallMilliseconds), at: now, into: &effects)
+  }
+
+  /// Whether the control state has reached the version floor.
+  private var isServing: Bool { protocolVersion >= ProtocolVersion.floor }
+
+  /// Proposes an expiry. Below the version floor it is left to its timer's retry.
+  private mutating func submitExpiry(
+    _ operation: ControlOperation, at now: Moment, into effects: inout ControlPlaneEffects
+  ) {
+    guard isServing else { return }
     submit(
-      nil, .expireSwarmTimers(at: now.wallMilliseconds), idempotencyKey: nil,
+      nil, operation, idempotencyKey: nil,
       deadline: now.instant + ControlPlane.leaderCommandTimeout, at: now, into: &effects)
   }
 

@@ -89,7 +89,11 @@ extension ControlPlane {
     case .forwardRefused(let refusal):
       process(refusal, from: peer, at: now, into: &effects)
     case .membership(let membershipMessage):
-      refuseOutdated(membershipMessage, from: peer, into: &effects)
+      if let attributes = membershipMessage.attributes(of: node),
+        attributes.protocolVersion < requiredVersion
+      {
+        return refuseOutdated(peer, attributes, at: now, into: &effects)
+      }
       membership.handle(
         .received(membershipMessage, from: node, over: isDatagram ? .datagram : .reliable), at: now,
         into: &membershipEffects)
@@ -112,7 +116,6 @@ extension ControlPlane {
       return
     }
     if let previousMember = peers[Int(peer.value)].member {
-      // Older releases send two handshakes when they connect twice in one iteration.
       if previousMember.incarnation != hello.incarnation {
         effects.disconnects.append((peer, "changed its incarnation"))
       }

@@ -22,6 +22,9 @@ extension ControlPlane {
   /// reaches the log ahead of its version is skipped by all members, and sent again.
   package var usableVersion: UInt16 { max(protocolVersion, versionAtStart) }
 
+  /// The lowest protocol version that a peer must support.
+  package var requiredVersion: UInt16 { max(ProtocolVersion.floor, usableVersion) }
+
   /// Computes the highest version that all members support, except removed ones; 0 while any
   /// member's is unknown.
   mutating func updateCommonVersion() {
@@ -65,18 +68,27 @@ extension ControlPlane {
     return value > UInt64(finalVersion)
   }
 
-  /// Rejects a peer that advertises a version below the active one: it would skip other nodes'
-  /// writes.
-  func refuseOutdated(
-    _ message: MembershipMessage, from peer: PeerIndex, into effects: inout ControlPlaneEffects
+  /// Rejects a peer below `requiredVersion`, which would skip other nodes' writes.
+  ///
+  /// Its messages are ignored from now on, and not only once the connection has closed. Otherwise
+  /// each attempt to connect would make it a live member, which may be chosen as a relay.
+  mutating func refuseOutdated(
+    _ peer: PeerIndex, _ attributes: MemberAttributes, at now: Moment,
+    into effects: inout ControlPlaneEffects
   ) {
+    disconnect(peer, at: now)
     let node = peers[Int(peer.value)].node
-    for update in message.updates where update.node == node {
-      guard case .alive(let attributes) = update.claim, attributes.protocolVersion < protocolVersion
-      else {
-        continue
-      }
-      effects.outdated.append((peer, attributes.protocolVersion))
+    membership.handle(.refused(node, attributes), at: now, into: &membershipEffects)
+    effects.outdated.append((peer, attributes.protocolVersion))
+  }
+}
+
+extension MembershipMessage {
+  /// Returns the attributes that the message advertises for a node.
+  func attributes(of node: NodeID) -> MemberAttributes? {
+    for update in updates where update.node == node {
+      if case .alive(let attributes) = update.claim { return attributes }
     }
+    return nil
   }
 }

@@ -97,11 +97,7 @@ extension ControlPlane {
       effects.notices.append(.member(change))
     }
     if let incarnation = membershipEffects.persistIncarnation { pendingIncarnation = incarnation }
-    // Activating a version may need the very link that is broken, so support for it is enough.
-    for link in membershipEffects.brokenLinks
-    where max(usableVersion, commonVersion) >= MembershipEffects.BrokenLink.protocolVersion {
-      effects.notices.append(.linkBroken(link))
-    }
+    for link in membershipEffects.brokenLinks { effects.notices.append(.linkBroken(link)) }
     let hasMeasured = membershipEffects.hasRoundTripSample
     membershipEffects.removeAll()
     if hasMeasured {

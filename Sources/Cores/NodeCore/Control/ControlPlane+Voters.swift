@@ -40,9 +40,9 @@ extension ControlPlane {
     var members = SortedMap<RaftID, RaftMember>()
     for old in current.members where desiredRole(of: old.node) != nil { members[old.id] = old }
     for node in knownMembers.map(\.node) {
-      guard desiredRole(of: node) != nil, !isExcludedEdge(node),
-        let latest = currentIncarnation(of: node)
-      else { continue }
+      guard desiredRole(of: node) != nil, let latest = currentIncarnation(of: node) else {
+        continue
+      }
       // A new incarnation of an existing member may use reserved slots; other nodes may not.
       let isKnown = current.members.contains { $0.node == node }
       let reserved = isKnown ? ControlPlane.spareMembers / 2 : ControlPlane.spareMembers
@@ -56,8 +56,7 @@ extension ControlPlane {
   /// Drops learners that a newer incarnation of the same node has replaced.
   private func dropReplaced(_ members: inout SortedMap<RaftID, RaftMember>, _ voters: [RaftID]) {
     for old in members.entries.map(\.value) where !voters.contains(old.id) {
-      let isReplaced = currentIncarnation(of: old.node).map { $0 != old } ?? false
-      if isExcludedEdge(old.node) || isReplaced { members[old.id] = nil }
+      if let latest = currentIncarnation(of: old.node), latest != old { members[old.id] = nil }
     }
   }
 

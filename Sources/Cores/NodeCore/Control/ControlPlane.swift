@@ -92,9 +92,9 @@ package struct ControlPlane: Sendable {
   /// The highest protocol version that every member supports.
   package internal(set) var commonVersion: UInt16 = 0
   /// The protocol version of the final state.
-  var finalVersion = ProtocolVersion.initial
+  var finalVersion: UInt16 = 0
   /// The value of `finalVersion` at startup.
-  var versionAtStart = ProtocolVersion.initial
+  var versionAtStart: UInt16 = 0
 
   // Steps: numbered disk writes.
   var nextStep: UInt64 = 1

@@ -29,8 +29,8 @@ package struct ControlPlaneConfiguration: Sendable {
   package var idempotencyRetention = TimeSpan.seconds(600)
   /// The seed for all random choices and session ids; never shared by two incarnations of a node.
   package var seed: UInt64
-  /// The control state's initial protocol version; only tests change it.
-  package var initialVersion = ProtocolVersion.initial
+  /// The control state's initial protocol version, which the genesis determines.
+  package var initialVersion = ProtocolVersion.latest
   /// Whether applied entries are emitted, for checkers.
   package var emitsApplied = false
 

@@ -31,8 +31,8 @@ package struct ControlPlaneEffects: Sendable {
   package var sends: [Send] = []
   /// Peers to be disconnected, with the reason.
   package var disconnects: [(peer: PeerIndex, reason: StaticString)] = []
-  /// Peers to disconnect because their protocol version is below the active one.
-  package var outdated: [(peer: PeerIndex, rules: UInt16)] = []
+  /// Peers to disconnect because their protocol version is below `requiredVersion`.
+  package var outdated: [(peer: PeerIndex, version: UInt16)] = []
   /// A step to make durable, after all earlier ones.
   package var write: ControlWrite?
   /// Replies to completed requests.
@@ -54,6 +54,7 @@ package struct ControlPlaneEffects: Sendable {
   mutating func forget(_ peer: PeerIndex) {
     sends.removeAll { $0.peer == peer }
     disconnects.removeAll { $0.peer == peer }
+    outdated.removeAll { $0.peer == peer }
   }
 
   /// Removes all effects, keeping capacity.

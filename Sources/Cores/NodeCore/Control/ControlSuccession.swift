@@ -17,12 +17,14 @@ package enum ControlSuccession {
   ///   - founders: the initial members of the new cluster.
   ///   - bytes: the old state, as `ControlState` encodes it; `nil` if it is unknown.
   ///   - cursor: the cursor from which webhooks resume.
+  ///   - protocolVersion: the control state's initial version in the new cluster's genesis.
   ///   - amend: adds the restored swarms to the new state.
   /// - Returns: the step, identical for every initial member.
   /// - Throws: `WireError` if the bytes are not a valid state or a node could not load the new one,
   ///   or the error of `amend`.
   package static func step(
     for founders: [NodeID], after bytes: [UInt8]?, webhookCursor cursor: String,
+    protocolVersion: UInt16,
     amend: (inout ControlState) throws -> Void = { _ in }
   ) throws -> ControlWrite {
     let founders = founders.sorted()
@@ -32,7 +34,8 @@ package enum ControlSuccession {
         snapshot: bytes, through: RaftLimits.numberMax - indexGap)
     }
     var next = state.successor(
-      founders: founders, indexGap: indexGap, webhookCursor: cursor)
+      founders: founders, indexGap: indexGap, webhookCursor: cursor,
+      protocolVersion: protocolVersion)
     try amend(&next)
     let snapshot = next.snapshotBytes
     _ = try ControlState(snapshot: snapshot, through: next.appliedIndex, founders: founders)

@@ -14,12 +14,14 @@ package enum SoleVoter {
   /// More elections than can have been held without the node.
   package static let termGap: UInt64 = 1 << 20
 
-  /// Returns the step that replaces the stored state, `recovery`, with the new snapshot.
+  /// Returns the step that replaces the stored state, `recovery`, with the new snapshot. A log
+  /// without a snapshot is replayed from `initialVersion`, which the genesis determines.
   package static func step(
-    for node: NodeID, founders: [NodeID], replacing recovery: ControlRecovery
+    for node: NodeID, founders: [NodeID], initialVersion: UInt16,
+    replacing recovery: ControlRecovery
   ) throws(WireError) -> ControlWrite {
     let snapshotIndex = recovery.snapshot?.metadata.index ?? 0
-    var state = ControlState(founders: founders.sorted())
+    var state = ControlState(founders: founders.sorted(), protocolVersion: initialVersion)
     if let snapshot = recovery.snapshot {
       state = try ControlState(
         snapshot: snapshot.bytes, through: snapshotIndex, founders: founders.sorted())

@@ -38,7 +38,6 @@ extension FinalityPlane {
 
   /// Records demand, and queues it for the validators if it is new and `isAnnounced`.
   mutating func recordDemand(_ request: BlockDemand, isAnnounced: Bool) {
-    guard protocolVersion.current >= BlockDemand.requiredVersion else { return }
     switch request {
     case .bundle(let end):
       guard end.number > demand.bundles[end.lane] ?? windows[end.lane]?.final ?? 0,
@@ -88,7 +87,6 @@ extension FinalityPlane {
   /// Whether bundles above `chain`, blocks on top of the final one, are due for a block.
   mutating func isAdvanceDue(after chain: [Block] = []) -> Bool {
     guard hasAdvance else { return false }
-    if protocolVersion.current < BlockDemand.requiredVersion { return true }
     if demand.isOverdue, chain.isEmpty { return true }
     let base = CutBase(after: chain)
     var budget = CutBudget(

@@ -21,8 +21,8 @@ extension FinalityPlane {
       fork = unreportedFork(gossip)
       revalidateAwaited(gossip, at: now)
     }
-    if commonVersion > protocolVersion.current, engine.owesConsent(toVersion: commonVersion) {
-      engine.handle(.consentToVersion(commonVersion), at: now, into: &effects)
+    if targetVersion > protocolVersion.current, engine.owesConsent(toVersion: targetVersion) {
+      engine.handle(.consentToVersion(targetVersion), at: now, into: &effects)
     }
     announceDemand(gossip)
     updateLazyTimer(at: now)
@@ -112,11 +112,7 @@ extension FinalityPlane {
       lastChange = block.block.header.height
       nextDue = nil
     }
-    if lastChange > change {
-      let isLazy = protocolVersion.current >= BlockDemand.requiredVersion
-      certifyAt =
-        now.instant + (isLazy ? configuration.lazyCertifyDelay : configuration.certifyDelay)
-    }
+    if lastChange > change { certifyAt = now.instant + configuration.certifyDelay }
     satisfyDemand(by: block.block)
     isRefillDue = true
     waitingSince = nil

@@ -65,8 +65,8 @@ package struct FinalityPlane: Sendable {
   package private(set) var executedRoot: Digest
   /// The active protocol version after that block, see `ProtocolVersion`.
   package private(set) var protocolVersion: ActiveVersions
-  /// The highest protocol version that every member supports.
-  var commonVersion: UInt16 = 0
+  /// The protocol version to which this validator consents, if it is above the active one.
+  var targetVersion: UInt16 = 0
   /// The last height whose block moved the cut, or had transactions, or was due.
   var lastChange: UInt64
   /// The time of the ledger's next time-triggered change.

@@ -12,13 +12,9 @@ package struct FinalityPlaneConfiguration: Sendable {
   /// The time that a leader waits for execution or content before it proposes an empty block.
   package var emptyDelay = TimeSpan.milliseconds(20)
   /// The time that an execution root waits for a regular block to certify it, before a block is
-  /// made only for that.
-  package var certifyDelay = TimeSpan.milliseconds(250)
-  /// The replacement for `certifyDelay` from `BlockDemand.requiredVersion` on; demand ends it
-  /// early.
-  package var lazyCertifyDelay = TimeSpan.seconds(5)
-  /// The time for which bundles without demand wait for a block, from `BlockDemand.requiredVersion`
-  /// on.
+  /// made only for that; demand ends it early.
+  package var certifyDelay = TimeSpan.seconds(5)
+  /// The time for which bundles without demand wait for a block.
   package var lazyDelay = TimeSpan.milliseconds(200)
   /// The capacity of the execution queue, in blocks. Half of it must exceed the blocks that are
   /// voted for and not yet final.
@@ -48,7 +44,7 @@ package struct FinalityRecovery: Sendable {
   /// The last height whose block changed something.
   package var lastChange: UInt64 = 0
   /// The protocol version of the next block.
-  package var protocolVersion = ActiveVersions.released
+  package var protocolVersion = ActiveVersions(since: ProtocolVersion.latest)
 
   package init(engine: BFTRecovery) {
     self.engine = engine

@@ -33,7 +33,7 @@ package struct StoredChain: Sendable {
   /// The latest epoch with a validator change, and the first height that announces it.
   package var change: (epoch: UInt64, height: UInt64)?
   /// The protocol version of the next block.
-  package var protocolVersion = ActiveVersions.released
+  package var protocolVersion = ActiveVersions(since: ProtocolVersion.latest)
 
   package init() {}
 

@@ -23,8 +23,7 @@ extension MemberReconciler {
   ) -> FinalityPlaneEvent? {
     guard let finality = machine.finality else { return nil }
     let engine = finality.engine
-    guard finality.protocolVersion.current >= ChangeTerms.protocolVersion,
-      engine.consentBlocker == nil,
+    guard finality.protocolVersion.current >= ProtocolVersion.floor, engine.consentBlocker == nil,
       engine.areValidatorsSettled,
       !statuses.contains(where: { $0.status == .joining || $0.status == .leaving })
     else { return nil }
@@ -67,7 +66,7 @@ extension MemberReconciler {
       if let next = substitution(change, on: chain, set) { return next }
     }
     guard chain == main, set.count < ValidatorSet.countMax else { return nil }
-    let joinsMax = ValidatorRotation.joinsMax(after: set, under: ChangeTerms.protocolVersion)
+    let joinsMax = ValidatorRotation.joinsMax(after: set, under: ProtocolVersion.floor)
     let due = dueCandidates(among: changes).prefix(min(Reconfiguration.nodesMax, joinsMax))
     guard !due.isEmpty else { return nil }
     return ValidatorChange(added: due.compactMap { $0.successor(on: main) }, removed: due.map(\.id))

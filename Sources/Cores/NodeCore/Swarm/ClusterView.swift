@@ -16,7 +16,7 @@ package struct ClusterView: Equatable, Sendable {
   /// The number of changes to voters or roles.
   package var changes: UInt64 = 0
   /// The control state's active protocol version.
-  package var protocolVersion: UInt16 = 0
+  package var protocolVersion = ProtocolVersion.latest
   /// The highest protocol version that every member supports.
   package var commonVersion: UInt16 = 0
   /// The rate limit for an agent without a track record; 0 means unlimited.
@@ -29,4 +29,14 @@ package struct ClusterView: Equatable, Sendable {
   package var peerRoundTrips = SortedMap<NodeID, TimeSpan>()
 
   package init() {}
+
+  /// Returns the protocol version to which a chain that is at `version` should rise.
+  ///
+  /// Peers below the floor or the control state's version are refused, so a chain goes that far
+  /// without absent members. Below the floor it aims no higher: a quorum must consent to the same
+  /// version before writes resume, whichever members each validator has heard from.
+  package func targetVersion(after version: UInt16) -> UInt16 {
+    let required = min(max(ProtocolVersion.floor, protocolVersion), ProtocolVersion.latest)
+    return version < ProtocolVersion.floor ? required : max(required, commonVersion)
+  }
 }

@@ -67,8 +67,6 @@ struct CommitDelay: Sendable {
 
 /// The state of lazy syncs: peers' bundles that no client waits for share a sync with later ones.
 struct LazySync: Sendable {
-  /// The protocol version from which peers understand `GossipMessage.lazy`.
-  static let protocolVersion: UInt16 = 7
   /// The minimum interval between a batch and the next lazy one; an idle node therefore syncs at
   /// once.
   static let interval = TimeSpan.milliseconds(20)

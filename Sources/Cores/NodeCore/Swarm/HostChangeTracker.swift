@@ -36,7 +36,7 @@ package struct HostChangeTracker: Sendable {
     let localNode = machine.node
     let isSurvivor =
       subject.state == .evicting && Self.hasAllThatRemains(of: swarm, in: gossip, isReachable)
-    guard isCaughtUp || isSurvivor, gossip.voters?.index == swarm.version else {
+    guard isCaughtUp || isSurvivor, gossip.voters.index == swarm.version else {
       return .catchingUp
     }
     if subject.node == localNode, !areMemoriesPlaced { return .memories }
@@ -98,7 +98,7 @@ package struct HostChangeTracker: Sendable {
   package static func consent(for swarm: SwarmRecord, in machine: borrowing SwarmMachine)
     -> FinalityPlaneEvent?
   {
-    guard swarm.genesis.followsHosts, machine.gossip.voters?.index == swarm.version,
+    guard swarm.genesis.followsHosts, machine.gossip.voters.index == swarm.version,
       let engine = machine.finality?.engine, engine.consentBlocker == nil
     else { return nil }
     let localNode = machine.node

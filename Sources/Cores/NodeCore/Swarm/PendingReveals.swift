@@ -34,10 +34,7 @@ struct PendingReveal: Sendable {
     commitment = answer.commitment
     self.operation = operation
     deadline = milliseconds
-    revealAt =
-      usesClock
-      ? milliseconds
-        + QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1 : .max
+    revealAt = usesClock ? milliseconds + QuestionLifecycle.gracePeriod + 1 : .max
   }
 
   /// Wraps an operation about an answer that another node committed.
@@ -86,7 +83,7 @@ struct PendingReveals: Sendable {
   private struct Question: Sendable {
     var revealAt: UInt64
     /// The last time at which a reveal counts.
-    var expiresAt: UInt64
+    let expiresAt: UInt64
     var answers: [PendingReveal]
   }
 
@@ -182,15 +179,13 @@ struct PendingReveals: Sendable {
 
   // MARK: Revealing
 
-  /// Schedules the immediate reveal of the answers to a closed question; `expiresAt` is the end of
-  /// the reveal window, if known.
-  mutating func revealNow(_ question: QuestionID, until expiresAt: UInt64? = nil) {
+  /// Schedules the immediate reveal of the answers to a closed question.
+  mutating func revealNow(_ question: QuestionID) {
     let slot = questions.search(question)
     guard slot.isFound else { return }
     schedule[ScheduledReveal(time: questions[slot].revealAt, question: question)] = nil
     schedule[ScheduledReveal(time: 0, question: question)] = ()
     questions[slot].revealAt = 0
-    if let expiresAt { questions[slot].expiresAt = expiresAt }
   }
 
   /// Removes and returns the answers whose questions ended before they were revealed.

@@ -14,7 +14,7 @@ extension SwarmMachine {
   mutating func adopt(_ view: ClusterView, into effects: inout SwarmEffects) {
     if view.members != cluster.members { gossip.setMembers(view.members) }
     gossip.departed = view.departed
-    let haveVotersChanged = view.changes != cluster.changes
+    let haveVotersChanged = view.changes != cluster.changes || view.voters != cluster.voters
     cluster = view
     finality?.engine.networkRoundTrip = view.roundTrip
     finality?.engine.peerRoundTrips = view.peerRoundTrips
@@ -38,10 +38,9 @@ extension SwarmMachine {
     tables.activate(version)
   }
 
-  /// Recounts quorums with the current voters and, from protocol version 2, announces them to
-  /// peers.
-  mutating func updateVoters(into effects: inout SwarmEffects) {
-    gossip.setVoters(protocolVersion >= 2 ? cluster.voters : nil)
+  /// Recounts quorums with the current voters, and announces them to peers.
+  private mutating func updateVoters(into effects: inout SwarmEffects) {
+    gossip.setVoters(cluster.voters)
     waitersDue = true
     effects.notices.append(.membersChanged)
   }

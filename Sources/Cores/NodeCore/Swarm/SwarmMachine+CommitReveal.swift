@@ -89,12 +89,6 @@ extension SwarmMachine {
     }
   }
 
-  /// Returns the stamp of this node's commitment, which releases before 0.10 did not store.
-  private func ownCommitStamp(of answer: AnswerReveal) -> OperationStamp? {
-    let stamp = tables.answer(answer.posting.question, answer.posting.agent)?.stamp
-    return stamp.flatMap { gossip.head(of: $0.lane)?.node == node ? $0 : nil }
-  }
-
   /// Schedules reveals for the questions that accept no more answers in the final state.
   mutating func applyPhases(_ phases: FinalPhases, at now: Moment) {
     restoreWithheld(at: now)
@@ -103,27 +97,25 @@ extension SwarmMachine {
     // A window that the clock has passed is either paused by a stall, or belongs to an old block
     // that this node is catching up on. In that case the question may have been erased since.
     let isCurrent = finality?.isCurrent ?? true
-    let isInDoubt = { (lifecycle: QuestionLifecycle) in
-      !isCurrent && lifecycle.ends < now.wallMilliseconds
+    let mustWait = { [isChainAtFloor] (lifecycle: QuestionLifecycle) in
+      !isChainAtFloor || !isCurrent && lifecycle.ends < now.wallMilliseconds
     }
-    batch.released += escrows.applyPhases(phases, at: now.instant, deferring: isInDoubt)
+    batch.released += escrows.applyPhases(phases, at: now.instant, deferring: mustWait)
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {
-      guard !isInDoubt(lifecycle) else {
+      guard !mustWait(lifecycle) else {
         areRevealsDeferred = true
         continue
       }
-      // After a stall, the next block extends the window.
-      let isExtensible = (finalVersion ?? 0) >= Tick.protocolVersion
-      reveals.revealNow(question, until: isExtensible ? nil : lifecycle.ends)
+      reveals.revealNow(question)
     }
     let lateAnswers = reveals.popEnded(phases)
     reveals.drop(lateAnswers)
     batch.released += lateAnswers.compactMap(\.storageDigest)
   }
 
-  /// Applies the phases again once the node has caught up with the final blocks.
+  /// Applies the phases again once the node has caught up, and the chain has reached the floor.
   mutating func resumeReveals(at now: Moment) {
-    guard areRevealsDeferred, finality?.isCurrent == true else { return }
+    guard areRevealsDeferred, isChainAtFloor, finality?.isCurrent == true else { return }
     applyPhases(settlement.phases, at: now)
   }
 

@@ -12,11 +12,7 @@ extension SwarmMachine {
   mutating func announceSyncMode(isAwaited: Bool) {
     let score = lazySync.score + (commitDelay.concurrency > 1 ? 2 : -1)
     lazySync.score = isAwaited ? 0 : min(max(score, 0), LazySync.scoreMax)
-    guard protocolVersion >= LazySync.protocolVersion,
-      lazySync.score.isMultiple(of: LazySync.scoreMax)
-    else {
-      return
-    }
+    guard lazySync.score.isMultiple(of: LazySync.scoreMax) else { return }
     gossip.setLazy(lazySync.score > 0, into: &gossipEffects)
   }
 

@@ -25,7 +25,7 @@ extension SwarmMachine {
 
   private mutating func tickTime() -> UInt64? {
     let isValidator = finality?.engine.isValidator ?? false
-    guard isValidator, let deadline = finality?.awaitedWatermark,
+    guard isValidator, isChainAtFloor, let deadline = finality?.awaitedWatermark,
       gossip.lastOwnTime.milliseconds <= deadline
     else { return nil }
     return deadline + 1

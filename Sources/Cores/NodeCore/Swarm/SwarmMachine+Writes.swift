@@ -33,6 +33,14 @@ struct Waiter: Sendable {
   let deadline: Instant
 }
 
+extension SwarmOperation {
+  /// Whether an encoded operation announces a member, which the chain may need to reach the floor.
+  fileprivate static func isAnnouncement(_ bytes: [UInt8]) -> Bool {
+    // Bytes that cannot be decoded announce nobody.
+    if case .announce? = try? SwarmOperation(decoding: bytes) { true } else { false }
+  }
+}
+
 extension SwarmMachine {
   /// The longest that local writes wait for the clock to catch up with the lane's last stamp;
   /// beyond that, a new lane begins.
@@ -51,7 +59,8 @@ extension SwarmMachine {
     let bodyBytes = SignedBundle.bodyByteCount(of: operations)
     precondition(
       bodyBytes <= BundleLimits.bodyBytesMax, "a write of \(bodyBytes) bytes fits no bundle")
-    guard let (operations, answers) = isRaw ? (operations, []) : commitAnswers(operations),
+    guard isServing || operations.allSatisfy(SwarmOperation.isAnnouncement),
+      let (operations, answers) = isRaw ? (operations, []) : commitAnswers(operations),
       answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax,
       answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) })
         ?? true,

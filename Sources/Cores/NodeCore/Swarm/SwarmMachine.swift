@@ -33,9 +33,11 @@ internal import Wire
 /// - S6: while evicted answers are loaded for an operation, nothing else is applied; answers are
 ///   evicted only when they are durable.
 /// - S7: a committed answer's content is in no bundle while its question accepts answers.
+/// - S8: below the version floor, own bundles hold only announcements of members.
 ///
 /// The simulator checks S1 and S2 (`shown-is-durable`, `acknowledged-is-durable`), S4
-/// (`writes-are-reported-once`) and S7 (`answers-stay-hidden`). `NodeMachineTests` checks S5.
+/// (`writes-are-reported-once`) and S7 (`answers-stay-hidden`). `NodeMachineTests` checks S5,
+/// and `VersionFloorTests` S8.
 ///
 /// `FinalityPlane` handles finality and has its own invariants.
 package struct SwarmMachine: ProtocolCore {
@@ -48,6 +50,11 @@ package struct SwarmMachine: ProtocolCore {
   /// The version with which this node may write and send, see `ProtocolVersion`: the lower of the
   /// control state's and the final state's. It reads every version that it supports.
   package internal(set) var protocolVersion: UInt16 = 0
+  /// Whether the chain and the control state have reached the version floor.
+  package var isServing: Bool { protocolVersion >= ProtocolVersion.floor }
+  /// Whether ticks and reveals may be written (S8). They do not wait for the control state: the
+  /// chain's reveal windows run on while Raft has no majority.
+  var isChainAtFloor: Bool { finalVersion ?? protocolVersion >= ProtocolVersion.floor }
   /// The lanes and the peers' progress on them.
   package internal(set) var gossip: Gossip
   /// The live tables; behind gossip's frontier while `isApplying`.
@@ -261,7 +268,6 @@ package struct SwarmMachine: ProtocolCore {
   /// Performs the effects of the last event.
   private mutating func processEffects(at now: Moment, into effects: inout SwarmEffects) {
     processGossipEffects(at: now, into: &effects)
-    if (protocolVersion >= 2) != (gossip.voters != nil) { updateVoters(into: &effects) }
     if waitersDue { completeWaiters(into: &effects) }
   }
 
@@ -307,8 +313,8 @@ package struct SwarmMachine: ProtocolCore {
   private mutating func endFinalityTurn(
     at now: Moment, into effects: inout FinalityPlaneEffects
   ) {
-    guard finality != nil else { return }
-    finality?.commonVersion = cluster.commonVersion
+    guard let finalVersion else { return }
+    finality?.targetVersion = cluster.targetVersion(after: finalVersion)
     finality?.endTurn(gossip, at: now, into: &effects)
     for end in finality?.missingBundles ?? [] {
       gossip.agree(

@@ -74,7 +74,7 @@ struct SoleVoterRepair {
       directory: logDirectory, newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
     let step = try SoleVoter.step(
       for: configuration.node, founders: configuration.genesis.voters.map(\.node),
-      replacing: opened.recovery)
+      initialVersion: configuration.genesis.controlProtocolVersion, replacing: opened.recovery)
     guard opened.storage.submit(step) == .accepted else {
       throw ConfigurationError(source: logDirectory, reason: "cannot write to the Raft log")
     }
