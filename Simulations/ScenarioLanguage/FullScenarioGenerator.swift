@@ -15,8 +15,6 @@ package struct FullScenarioGenerator {
   /// A feature, of which a run has at most one variant.
   private struct Feature {
     let variants: [String]
-    /// The lowest protocol version under which its clients work.
-    var version = ProtocolVersion.initial
     var nodesMin = 1
     /// Whether it creates swarms, whose hosts cannot be removed from the cluster.
     var createsSwarms = false
@@ -27,17 +25,17 @@ package struct FullScenarioGenerator {
     Feature(variants: ["clock skew 100ms drift 100"]),
     Feature(variants: ["network delay 1ms..15ms loss 1% duplicate 1%", "network delay 5ms"]),
     Feature(variants: ["followers 2"]),
-    Feature(variants: ["history 2s absence 3s"], version: 2),
+    Feature(variants: ["history 2s absence 3s"]),
     Feature(
       variants: [
         "questions every 700ms deadline 2s disputed", "questions every 1s deadline 2s hidden",
-      ], version: 4),
-    Feature(variants: ["backups"], version: 8),
-    Feature(variants: ["memories rate 10/s"], version: 8),
-    Feature(variants: ["swarms 2", "swarms 2", "queue"], version: 8, createsSwarms: true),
-    Feature(variants: ["retention 2s", "retention 2s all"], version: 8, createsSwarms: true),
-    Feature(variants: ["moving 3", "signed"], version: 8, nodesMin: 4, createsSwarms: true),
-    Feature(variants: ["panels", "everything"], version: ProtocolVersion.latest),
+      ]),
+    Feature(variants: ["backups"]),
+    Feature(variants: ["memories rate 10/s"]),
+    Feature(variants: ["swarms 2", "swarms 2", "queue"], createsSwarms: true),
+    Feature(variants: ["retention 2s", "retention 2s all"], createsSwarms: true),
+    Feature(variants: ["moving 3", "signed"], nodesMin: 4, createsSwarms: true),
+    Feature(variants: ["panels", "everything"]),
   ]
 
   private static let nodeCounts = [1, 1, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 6, 7]
@@ -54,8 +52,6 @@ package struct FullScenarioGenerator {
   private var random: Xoshiro256
   private let nodeCount: Int
   private let change: Change?
-  /// The protocol version at the start.
-  private let version: UInt16
 
   private init(seed: UInt64) {
     random = Xoshiro256(seed: seed, purpose: "full scenario")
@@ -65,8 +61,6 @@ package struct FullScenarioGenerator {
     // Four validators must remain.
     if nodeCount > 4 { changes += [.removal, .removal] }
     change = random.pick(changes)
-    version =
-      change == .upgrade ? random.pick([2, 6, ProtocolVersion.latest - 1]) : ProtocolVersion.latest
   }
 
   /// Returns the statements for a seed.
@@ -117,7 +111,8 @@ package struct FullScenarioGenerator {
 
   private var versionStatements: [String] {
     change == .upgrade
-      ? ["rules \(version)", "outdated \(permanentNodes.listed)"] : ["protocol current"]
+      ? ["rules \(ProtocolVersion.floor)", "outdated \(permanentNodes.listed)"]
+      : ["protocol current"]
   }
 
   private mutating func pickRegions() -> [(name: String, nodes: [Int])] {
@@ -159,8 +154,7 @@ package struct FullScenarioGenerator {
 
   private func supports(_ feature: Feature) -> Bool {
     let preventsRemoval = feature.createsSwarms && change == .removal
-    return feature.version <= version && feature.nodesMin <= permanentNodes.count
-      && !preventsRemoval
+    return feature.nodesMin <= permanentNodes.count && !preventsRemoval
   }
 }
 

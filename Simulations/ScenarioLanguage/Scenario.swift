@@ -145,7 +145,7 @@ package struct Scenario: Sendable {
   /// The file's statements, to distinguish explicit values from defaults.
   package var statements: [String] = []
   /// The cluster's initial protocol version.
-  package var protocolVersion = ProtocolVersion.initial
+  package var protocolVersion = ProtocolVersion.latest
   /// Nodes whose binary supports only the initial version until it is upgraded.
   package var outdated: [Int] = []
   /// The history retention, and the extra retention for bundles that some node lacks; `nil`

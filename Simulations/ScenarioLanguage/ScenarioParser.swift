@@ -30,7 +30,7 @@ extension Scenario {
     if isEmpty {
       throw ScenarioError(0, "the scenario is empty; add a statement such as 'nodes 5'")
     }
-    try resolveVersion()
+    try resolveDefaults()
     try checkJoins(lines: stepLines)
     try checkSignedSwarm(line: signedLine)
     try checkSteps(lines: stepLines)
@@ -75,8 +75,8 @@ extension Scenario {
     case "protocol": try reader.expect("current")
     case "finality": try readFinality(&reader)
     case "rules":
-      protocolVersion = UInt16(
-        try reader.number("the initial protocol version", 1...UInt64(ProtocolVersion.latest)))
+      let versions = UInt64(ProtocolVersion.floor)...UInt64(ProtocolVersion.latest)
+      protocolVersion = UInt16(try reader.number("the initial protocol version", versions))
     case "outdated": outdated = try readNodes(&reader)
     case "retention": try readRetention(&reader)
     case "history": try readHistory(&reader)

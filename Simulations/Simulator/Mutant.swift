@@ -53,7 +53,7 @@ package enum Mutant: String, CaseIterable, Sendable {
   /// `local` writes are acknowledged when their batch is submitted to the disk.
   case acknowledgeBeforeDurable = "acknowledge-before-durable"
 
-  /// Deadlines depend on block time alone: nodes run the last version without a watermark.
+  /// Deadlines depend on block time alone: the ledger executes by rules without a watermark.
   case ignoreWatermark = "ignore-watermark"
   /// Nothing is relayed around a broken link.
   case ignoreBrokenLinks = "ignore-broken-links"

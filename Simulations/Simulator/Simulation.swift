@@ -45,11 +45,6 @@ package enum Simulation {
   package static func run(_ scenario: Scenario, seed: UInt64, options: Options = Options())
     -> Verdict
   {
-    var scenario = scenario
-    if options.mutant == .ignoreWatermark {
-      scenario.protocolVersion = min(scenario.protocolVersion, Tick.protocolVersion - 1)
-      scenario.outdated = Array(0..<scenario.nodeCount)
-    }
     let world = World(scenario, seed: seed, options: options)
     world.run()
     return world.verdict

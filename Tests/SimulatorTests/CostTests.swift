@@ -37,9 +37,8 @@ import Testing
     #expect(counts.messages <= writes * 60)
   }
 
-  @Test func `is one block for an isolated final write from protocol version 7 on`() throws {
-    let (verdict, counts) = try run(
-      "clients 1 rate 2/s final 100% patient\nrules 7\noutdated 1", seconds: 20)
+  @Test func `is one block for an isolated final write`() throws {
+    let (verdict, counts) = try run("clients 1 rate 2/s final 100% patient", seconds: 20)
     #expect(verdict.writes.final > 20)
     // Deadlines of questions and the last root take a few more.
     #expect(counts.blocks / 4 <= UInt64(verdict.writes.final) + 10)

@@ -19,7 +19,8 @@ private struct IsolatedNode {
     let cluster = ClusterID(digest: .zero)
     let attributes = try #require(
       MemberAttributes(
-        address: "", apiAddress: "", region: "", zone: "", role: .voter, protocolVersion: 1))
+        address: "", apiAddress: "", region: "", zone: "", role: .voter,
+        protocolVersion: ProtocolVersion.latest))
     let control = ControlPlaneConfiguration(
       node: NodeID(key: keys[0].publicKey), cluster: cluster,
       founders: keys.map { NodeID(key: $0.publicKey) }, attributes: attributes, seed: 1)

@@ -24,20 +24,27 @@ struct UserScenarioTests {
     #expect(steps[0].count == 1 && "\(steps[0])" == "\(steps[1])")
   }
 
-  @Test func `a file in the released format keeps its protocol version, with a notice`() throws {
-    let old = try Scenario(name: "own", parsing: "nodes 3")
-    #expect(old.protocolVersion == 1 && old.epochLength == nil && old.versionNotice != nil)
+  @Test(arguments: [
+    ("nodes 3", ProtocolVersion.latest), ("protocol current", ProtocolVersion.latest),
+    ("outdated 1", ProtocolVersion.floor),
+    ("rules \(ProtocolVersion.floor)", ProtocolVersion.floor),
+  ]) func `only an upgrade starts below the latest version`(text: String, version: UInt16) throws {
+    #expect(try Scenario(name: "own", parsing: text).protocolVersion == version)
+  }
+
+  @Test func `a workload that needs finality turns it on`() throws {
+    #expect(try Scenario(name: "own", parsing: "nodes 3").epochLength == nil)
     for text in ["questions every 1s deadline 1s", "clients 1 rate 5/s quorum 0% final 10%"] {
       #expect(try Scenario(name: "own", parsing: text).epochLength != nil)
     }
   }
 
-  @Test func `only shipped scenarios that test older protocol versions start at one`() throws {
+  @Test func `only shipped scenarios that test an upgrade start at the floor`() throws {
     let older = try Shipped.names().filter {
       let scenario = try Shipped.scenario($0)
       return scenario.protocolVersion < ProtocolVersion.latest || scenario.epochLength == nil
     }
-    #expect(older == ["edges", "finality-upgrade", "hidden-answers", "question-life"])
+    #expect(older == ["edges", "finality-upgrade", "question-life"])
   }
 
   @Test(arguments: [

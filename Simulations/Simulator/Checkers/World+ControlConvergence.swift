@@ -27,7 +27,7 @@ extension World {
     if !hasLeader { return (nil, "there is no Raft leader") }
     if let edge = findVotingEdge() { return edge }
     var reference: ControlView?
-    for node in members where !removedNodes.contains(node.index) && !lacksControlLog(node) {
+    for node in members where !removedNodes.contains(node.index) {
       guard let view = view(of: node) else { return (node.index, "is not running") }
       if view.isJoint { return (node.index, "is still changing voters") }
       if view.applied != view.lastIndex {

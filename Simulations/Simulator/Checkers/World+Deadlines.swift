@@ -48,11 +48,8 @@ extension World {
       guard let clock = time(at: node.index) else { return true }
       return clock <= deadline + 250
     }
-    let version = nodes[index].chain?.ledger.activeVersions.current ?? 0
-    let hasWatermark = version >= Tick.protocolVersion
-    guard witnesses > validators.faultsTolerated, hasWatermark || options.mutant == .ignoreWatermark
-    else { return }
-    questions.entries[number]?.guaranteed.append((answer, index, nodes[index].incarnation))
+    guard witnesses > validators.faultsTolerated else { return }
+    questions.entries[number]?.guaranteed.append(answer)
   }
 
   /// Records and checks the questions that this node settled before any other node.
@@ -71,17 +68,14 @@ extension World {
           key: [.bytes(question.bytes), .bytes(QuestionTracker.agent($0).bytes)]) != nil
       }
       if byzantine.isEmpty,
-        let lost = tracked.guaranteed.first(where: { !acceptedAnswers.contains($0.answer) })
+        let lost = tracked.guaranteed.first(where: { !acceptedAnswers.contains($0) })
       {
         report(
           .deadlinesHold, index,
-          "answer \(lost.answer + 1) to question \(number + 1) was acknowledged "
+          "answer \(lost + 1) to question \(number + 1) was acknowledged "
             + "at quorum before the deadline, but the question settled without it")
       }
-      let required = tracked.guaranteed.filter {
-        !hidesAnswers || canReveal(at: $0.node, incarnation: $0.incarnation)
-      }
-      .map(\.answer)
+      let required = tracked.guaranteed
       let counted = Int(chain.ledger.tables.question(question)?.answersCounted ?? 0)
       if byzantine.isEmpty, counted < required.count {
         report(
@@ -154,12 +148,5 @@ extension World {
     let deadline = questions.entries[number]?.deadlineMilliseconds ?? .max
     return latestLedger?.question(QuestionTracker.id(number)) != nil
       && nodes.indices.allSatisfy { (time(at: $0) ?? .max) > deadline }
-  }
-
-  /// Whether a hidden answer has an escrow, or its node has stayed up and connected.
-  private func canReveal(at index: Int, incarnation: UInt64) -> Bool {
-    let hasEscrow = scenario.protocolVersion >= QuestionPolicy.protocolVersion
-    let hasStayedUp = nodes[index].isAlive && nodes[index].incarnation == incarnation
-    return hasEscrow || (hasStayedUp && questions.lastStall == nil)
   }
 }

@@ -64,9 +64,9 @@ extension World {
     }
   }
 
-  /// Returns whether the replicas are a majority of the voters in the node's view and, from
-  /// protocol version 2, in a configuration in effect since the write was submitted. The voters may
-  /// change between the acknowledgement and this check at the end of the iteration.
+  /// Returns whether the replicas are a majority of the voters in the node's view and in a
+  /// configuration in effect since the write was submitted. The voters may change between the
+  /// acknowledgement and this check at the end of the iteration.
   private func isQuorum(_ replicas: [NodeID], of index: Int, since start: Instant) -> Bool {
     if let placement { return placement.isQuorum(replicas) }
     let node = nodes[index]
@@ -78,7 +78,6 @@ extension World {
     _ replicas: [NodeID], seenAs view: RaftConfiguration, since start: Instant
   ) -> Bool {
     guard isQuorum(replicas, in: view) else { return false }
-    guard scenario.protocolVersion >= 2 else { return true }
     let configurations = (main ?? self).control.configurations
     // Once a joint configuration is committed, every later leader transitions to its new voters.
     if configurations.last?.configuration.voters == view.voters { return true }

@@ -66,7 +66,6 @@ extension World {
   }
 
   /// Finds a question on which a node's live tables and final state differ despite equal answers.
-  /// Skips questions debated under an earlier protocol version.
   func findLifecycleMismatch() -> (node: Int?, text: String)? {
     for node in nodes {
       guard let ledger = node.chain?.ledger, let time = time(at: node.index) else { continue }
@@ -74,7 +73,7 @@ extension World {
         let question = QuestionTracker.id(number)
         var read: [CountedAnswers] = []
         // Unreadable answers are reported separately, when an operation needs them.
-        guard let finalState = ledger.question(question), finalState.round == 0,
+        guard let finalState = ledger.question(question),
           let executed = ledger.tables.question(question),
           let (live, reading) = node.withSwarm({
             ($0.tables.question(question), $0.tables.outcomeInput(of: question))

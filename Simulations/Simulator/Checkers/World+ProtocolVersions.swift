@@ -24,9 +24,11 @@ extension World {
     )
   }
 
-  /// Checks a received BFT message.
+  /// Checks a received BFT message: validators consent only to a version that all members support.
   func checkSupported(_ message: FinalityMessage, at index: Int) {
-    check(message.requiredVersion, "a BFT message", at: index)
+    guard case .upgradeConsent(let vote) = message, let version = vote.statement.protocolVersion
+    else { return }
+    check(version, "a consent", at: index)
   }
 
   /// Checks the entries appended to a node's Raft log.

@@ -23,7 +23,7 @@ extension World {
     guard !isIdle else { return queue.add(.command(client), at: now + commands.thinkTime()) }
     let step = commands.next(client)
     let liveNodes = nodes.indices.filter {
-      nodes[$0].isAlive && !lacksControlLog(nodes[$0]) && !removedNodes.contains($0)
+      nodes[$0].isAlive && !removedNodes.contains($0)
     }
     guard !liveNodes.isEmpty else {
       queue.add(.command(client), at: now + .milliseconds(50))

@@ -20,7 +20,9 @@ extension World {
       breakLink(index, nodes[index].peersByIndex[Int(disconnect.peer.value)])
     }
     for outdated in batch.value.control.outdated {
-      addToTrace { "node \(index + 1) disconnects: rules \(outdated.rules) are not enough" }
+      addToTrace {
+        "node \(index + 1) disconnects: protocol version \(outdated.version) is too old"
+      }
       breakLink(index, nodes[index].peersByIndex[Int(outdated.peer.value)])
     }
     if let snapshotRequest = batch.value.control.snapshotJob {

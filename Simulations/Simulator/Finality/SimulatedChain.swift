@@ -47,6 +47,10 @@ struct SimulatedChain {
   private let initialVersion: UInt16
   /// The protocol version in force when the process last ended; it is lost with the ledger.
   var versionBeforeCrash: UInt16?
+  /// The versions that the node is told of. It would upgrade a mutant's ledger below the floor.
+  private var reportedVersions: ActiveVersions {
+    initialVersion < ProtocolVersion.floor ? .all : ledger.activeVersions
+  }
 
   init(chain: ChainID, founders: ValidatorSet, initialVersion: UInt16) {
     self.chain = chain
@@ -57,7 +61,7 @@ struct SimulatedChain {
       chain: chain, epoch: 1, validators: founders, timestamp: 0, protocolVersion: initialVersion,
       into: &changes)
     apply(changes)
-    stored.protocolVersion = ledger.activeVersions
+    stored.protocolVersion = reportedVersions
     stored.epochs = [
       LedgerEpoch(
         epoch: 1, parent: BlockReference(epoch: 1, view: 0, height: 0, hash: chain.digest),
@@ -146,7 +150,7 @@ struct SimulatedChain {
     stored.change = ledger.change.map { ($0.epoch, $0.height) }
     stored.forkedLanes = ledger.forkedLanes
     stored.jailed = ledger.jailed
-    stored.protocolVersion = ledger.activeVersions
+    stored.protocolVersion = reportedVersions
   }
 
   // MARK: Snapshots
@@ -267,7 +271,7 @@ struct SimulatedChain {
     return ExecutionReport(
       height: outcome.height, root: outcome.root, nextDue: outcome.nextDue,
       awaitedWatermark: outcome.awaitedWatermark,
-      nextValidators: outcome.nextValidators, protocolVersion: ledger.activeVersions)
+      nextValidators: outcome.nextValidators, protocolVersion: reportedVersions)
   }
 
   private static func load(

@@ -44,7 +44,8 @@ extension World {
     guard scenario.epochLength != nil else { return }
     for node in nodes {
       node.chain = SimulatedChain(
-        chain: chain, founders: foundingValidators, initialVersion: scenario.protocolVersion)
+        chain: chain, founders: foundingValidators,
+        initialVersion: options.mutant?.ledgerVersion ?? scenario.protocolVersion)
     }
   }
 

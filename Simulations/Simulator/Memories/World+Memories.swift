@@ -93,7 +93,7 @@ extension World {
         )
       }
       return ReplicaView(
-        members: members, ownLane: node.lane, protocolVersion: machine.swarms[0].protocolVersion,
+        members: members, ownLane: node.lane,
         isCaughtUp: memories.catchUp.isCaughtUp, completeAsOf: memories.catchUp.completeAsOf)
     }
     guard let view else { return }

@@ -31,11 +31,7 @@ extension WriteKind {
   private static let deletedMemory = WriteKind(name: "forgotten memory") { write in
     let space = sharedSpace(for: write)
     write.remember(in: space) { card in
-      guard write.number.isMultiple(of: 2),
-        write.protocolVersion >= MemoryRestoration.protocolVersion
-      else {
-        return write.forget(card)
-      }
+      guard write.number.isMultiple(of: 2) else { return write.forget(card) }
       // Simulates an import that restores the content while another node deletes it.
       write.remember(MemoryID(high: 0xc091, low: write.number), in: space) { copy in
         let restoration = MemoryRestoration(
@@ -43,10 +39,7 @@ extension WriteKind {
         // An overwritten memory must be deleted like any other.
         let overwrite = MemoryOverwrite(
           space: space, memory: card.memory, successor: MemoryID(high: 0xc092, low: write.number))
-        let operations: [SwarmOperation] = [
-          .memory(.restore(restoration)), .memory(.overwrite(overwrite)),
-        ]
-        write.submit(operations.filter { $0.protocolVersion <= write.protocolVersion }) {
+        write.submit([.memory(.restore(restoration)), .memory(.overwrite(overwrite))]) {
           write.forget(card, with: [copy.memory])
         }
       }
@@ -66,9 +59,7 @@ extension WriteKind {
         uplift: SignedFraction(0), confidenceMillionths: 1, reason: nil)
       let removal = MemoryLink(
         removing: "causes", agent: writer, space: space, source: card.memory, target: other)
-      let operations: [MemoryOperation] =
-        write.protocolVersion >= MemoryMetadata.keyVersion
-        ? [.remember(rival), .link(claim), .link(removal)] : [.link(claim)]
+      let operations: [MemoryOperation] = [.remember(rival), .link(claim), .link(removal)]
       write.submit(operations.map { .memory($0) }) {
         write.acknowledge(by: .replicasConverge) { node in
           var contents = SpaceContents(space: space, owner: nil)
@@ -78,7 +69,7 @@ extension WriteKind {
             }
           }
           return contents.memory(card.memory)?.isCurrent(at: 0) == true
-            && (operations.count == 1 || contents.claims(at: card.memory).isEmpty)
+            && contents.claims(at: card.memory).isEmpty
         }
       }
     }

@@ -17,8 +17,6 @@ final class CheckedWrite {
     /// The node reported that it wrote nothing, so a client retries.
     case rejected
     case failed(String)
-    /// The active protocol version does not support this kind.
-    case skipped
   }
 
   unowned let world: World
@@ -42,7 +40,7 @@ final class CheckedWrite {
     incarnation = world.nodes[node].incarnation
     world.operations.writeCount += 1
     number = world.operations.writeCount
-    if protocolVersion >= kind.minimumVersion { kind.write(self) } else { state = .skipped }
+    kind.write(self)
   }
 
   /// A description for reports.
@@ -55,9 +53,6 @@ final class CheckedWrite {
     state == .waiting
       && (!world.nodes[node].isAlive || world.nodes[node].incarnation != incarnation)
   }
-
-  /// The node's active protocol version.
-  var protocolVersion: UInt16 { world.nodes[node].withSwarm { $0.protocolVersion } ?? 0 }
 
   /// An identifier that no other write uses.
   func identifier<Kind>() -> Identifier<Kind> { Identifier(high: 0x09e5, low: number) }

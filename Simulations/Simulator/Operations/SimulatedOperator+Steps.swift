@@ -86,11 +86,10 @@ extension SimulatedOperator {
     world.addToTrace { "node \(node + 1) is ready" }
   }
 
-  /// Moves a running member's memories to other replicas, as `DELETE /v1/members` does first from
-  /// protocol version 7 on.
+  /// Moves a running member's memories to other replicas, as `DELETE /v1/members` does first.
   private func handOver(_ index: Int, _ step: OperationsPlan.Step) throws(Stopped) {
     let node = world.nodes[index]
-    guard node.isPresent, node.supportedVersion >= SpaceKey.protocolVersion else { return }
+    guard node.isPresent else { return }
     try command(.setMember(node.id, role: .edge), step)
     try wait(for: "the handover of memories") {
       let status = node.memories?.core.status
@@ -168,8 +167,9 @@ extension SimulatedNode {
         return false
       }
       // The reason for a rejection does not matter: the operator retries.
-      return (try? change.rotation(after: engine.validators, statuses)) != nil
-        && change.added.allSatisfy(swarm.gossip.isConnected)
+      let rotation = try? change.rotation(
+        after: engine.validators, statuses, under: swarm.protocolVersion)
+      return rotation != nil && change.added.allSatisfy(swarm.gossip.isConnected)
     } == true
   }
 }

@@ -59,7 +59,7 @@ final class SimulatedOperator {
     return verdict
   }
 
-  /// Starts the cluster as `cluster up` does: it waits until the protocol version is upgraded.
+  /// Starts the cluster and waits for it, as `cluster up` does.
   func bootstrap() throws(Stopped) {
     world.begin()
     try waitForConvergence()
@@ -184,7 +184,7 @@ extension Scenario {
     makesSnapshots = count > 0 || plan.seed.isMultiple(of: 2)
     // Procedures must also work in a cluster that has not finished its upgrade.
     if plan.seed.isMultiple(of: 7) {
-      protocolVersion = MemoryOperation.protocolVersion
+      protocolVersion = ProtocolVersion.floor
       outdated = Array(0..<nodeCount)
     }
   }

@@ -3,6 +3,7 @@ internal import ControlCore
 internal import NodeCore
 internal import Primitives
 internal import Records
+internal import ScenarioLanguage
 
 /// The driver of a swarm that the control plane places, the counterpart of `SwarmFleet`. The swarm
 /// is created, moves between hosts while clients write, and is finally terminated.
@@ -34,7 +35,7 @@ final class SimulatedPlacement {
     self.main = main
     genesis = SwarmGenesis(
       cluster: world.cluster, name: "moving", nonce: Identifier(high: 0, low: 0),
-      validators: world.initialMembers.map(\.id))
+      protocolVersion: world.scenario.protocolVersion, validators: world.initialMembers.map(\.id))
     for node in world.nodes { node.isPresent = false }
   }
 

@@ -68,7 +68,7 @@ extension World {
     let disk = try SimulatedDisk(joiningAt: initialChain, backup.lanes)
     let step = try ControlSuccession.step(
       for: initialMembers.map(\.id), after: backup.control,
-      webhookCursor: SwarmPosition().description)
+      webhookCursor: SwarmPosition().description, protocolVersion: scenario.protocolVersion)
     origin = initialChain.cut
     control.base = step.installedSnapshot?.metadata.index ?? 0
     for node in initialMembers {

@@ -19,8 +19,6 @@ struct WriteKind: Sendable {
   var levels: [WriteLevel?] = [.local, .quorum, .final]
   /// The timeout of each request.
   var timeout = TimeSpan.seconds(20)
-  /// The protocol version from which a node accepts it.
-  var minimumVersion: UInt16 = 0
   /// Makes the requests, and ends with `acknowledge` when all have succeeded.
   let write: @Sendable (CheckedWrite) -> Void
 
@@ -57,19 +55,14 @@ extension WriteKind {
     }
   }
 
-  private static let readOnlyAgent = WriteKind(
-    name: "read-only agent", minimumVersion: Capabilities.readOnlyVersion
-  ) { write in
+  private static let readOnlyAgent = WriteKind(name: "read-only agent") { write in
     let agent: AgentID = write.identifier()
     write.submit([registration(of: agent, .readOnly)]) {
       write.acknowledge(inTables: { $0.agent(agent)?.capabilities == .readOnly })
     }
   }
 
-  private static let replacedKey = WriteKind(
-    name: "replaced key", minimumVersion: KeyReplacement.protocolVersion
-  ) {
-    write in
+  private static let replacedKey = WriteKind(name: "replaced key") { write in
     let agent: AgentID = write.identifier()
     let (old, new) = (Digest(words: 0x73, 0, 0, agent.low), Digest(words: 0x77, 0, 0, agent.low))
     let replacement = KeyReplacement(agent: agent, after: 0, byOperator: false, tokenDigest: new)
@@ -91,21 +84,16 @@ extension WriteKind {
     }
   }
 
-  private static let closedQuestion = WriteKind(
-    name: "closed question", minimumVersion: QuestionPolicy.protocolVersion
-  ) {
-    write in
+  private static let closedQuestion = WriteKind(name: "closed question") { write in
     let question: QuestionID = write.identifier()
     let policy = QuestionPolicy(closeAfterAnswers: 1, forfeitMillionths: 500_000)
     var wrongAnswer = answer(to: question)
-    wrongAnswer.form = AnswerFormat(.short).lenient(under: write.protocolVersion)
+    wrongAnswer.form = AnswerFormat(.short).lenient
     wrongAnswer.stakeMillionths = 1_000
     let truth = Resolution(
       question: question, resolver: writer, form: wrongAnswer.form, value: "no", aliases: ["never"])
     write.submit([
-      ask(
-        write,
-        QuestionTerms(AnswerFormat(.short).lenient(under: write.protocolVersion), policy: policy)),
+      ask(write, QuestionTerms(AnswerFormat(.short).lenient, policy: policy)),
       .answer(wrongAnswer),
       .close(QuestionClosing(question: question, closer: writer)), .resolve(truth),
     ]) {
@@ -117,9 +105,7 @@ extension WriteKind {
   }
 
   /// Reinstating the copy that the live tables already have must lose nothing.
-  private static let reinstatedAsk = WriteKind(
-    name: "reinstated ask", minimumVersion: RetentionOperation.reinstateVersion
-  ) { write in
+  private static let reinstatedAsk = WriteKind(name: "reinstated ask") { write in
     let question: QuestionID = write.identifier()
     write.submit([
       ask(write, QuestionTerms(form)), .answer(answer(to: question)),
@@ -131,8 +117,7 @@ extension WriteKind {
 
   private static let hiddenAnswer = WriteKind(name: "hidden answer") { write in
     let question: QuestionID = write.identifier()
-    var terms = QuestionTerms(
-      form, policy: write.protocolVersion < QuestionPolicy.protocolVersion ? nil : QuestionPolicy())
+    var terms = QuestionTerms(form, policy: QuestionPolicy())
     terms.mode = .bft
     let reveal = AnswerReveal(answer(to: question), salt: write.identifier())
     write.submit([ask(write, terms)]) {
@@ -142,9 +127,7 @@ extension WriteKind {
     }
   }
 
-  private static let consultation = WriteKind(
-    name: "consultation", levels: [.final], minimumVersion: PanelOperation.protocolVersion
-  ) { write in
+  private static let consultation = WriteKind(name: "consultation", levels: [.final]) { write in
     var (panel, request, truth) = (
       PanelDefinition(), ConsultationRequest(), ConsultationResolution()
     )
@@ -157,21 +140,18 @@ extension WriteKind {
       }
       truth.resolver = writer
       truth.witness = outcome.encoded
-      let hasAliases = write.protocolVersion >= PanelComparison.protocolVersion
-      truth.aliases = hasAliases ? [draft.value] : []
+      truth.aliases = [draft.value]
       write.submit([.panel(.resolve(truth))]) {
         write.acknowledge { node in
           guard let resolved = node.outcome(of: id), resolved.winner == draft else { return false }
           let aliasRow = node.chain?.row(of: PanelTables.alias, key: [.bytes(id.bytes)])
-          return resolved.resolution != nil && (aliasRow != nil) == hasAliases
+          return resolved.resolution != nil && aliasRow != nil
         }
       }
     }
   }
 
-  private static let exporter = WriteKind(
-    name: "exporter", levels: [.final], minimumVersion: RetentionOperation.protocolVersion
-  ) { write in
+  private static let exporter = WriteKind(name: "exporter", levels: [.final]) { write in
     let chain = write.world.chain
     write.submit([.retention(.report(exporter: "writes", height: 1, milliseconds: 0))]) {
       // A restore begins a chain without exporters.
@@ -194,22 +174,18 @@ extension WriteKind {
     let request = RequestRecord(
       agent: writer, request: write.identifier(), fingerprint: write.identifier(),
       operationCount: UInt32(changes.count), result: "")
-    let isRecorded = write.protocolVersion >= RequestRecord.protocolVersion
     // A copy of an older write from another swarm must not win.
     var copy = RecordChange(
       name: names[0], agent: writer, request: nil, action: .delete(priority: 0, observed: []))
     copy.origin = RecordDot(lane: LaneID(digest: .zero), time: HybridTime(raw: 1))
-    let copies =
-      write.protocolVersion >= RecordChange.originVersion ? [SwarmOperation.change(copy)] : []
-    write.submit(changes + (isRecorded ? [.request(request)] : []) + copies) {
+    write.submit(changes + [.request(request), .change(copy)]) {
       write.acknowledge { node in
         let name = ColumnValue.bytes(request.request.bytes)
-        return node.disk.newestRows(of: LiveTables.requestRecordSchema, where: (0, name)).count
-          == (isRecorded ? 1 : 0)
+        return node.disk.newestRows(of: LiveTables.requestRecordSchema, where: (0, name)).count == 1
       }
       write.acknowledge(inTables: {
         guard let record = $0.record(ids[0]), let winner = record.winner else { return false }
-        return !winner.isDelete && record.writes.first?.isDelete == !copies.isEmpty
+        return !winner.isDelete && record.writes.first?.isDelete == true
           && $0.record(ids[1])?.total == 7
           && $0.record(ids[2])?.elements == 1
       })
@@ -284,9 +260,8 @@ extension WriteKind {
     }
   }
 
-  private static let ownedKey = WriteKind(
-    name: "owned key and suspension", levels: [nil], minimumVersion: ControlOperation.accessVersion
-  ) { write in
+  private static let ownedKey = WriteKind(name: "owned key and suspension", levels: [nil]) {
+    write in
     let agent: AgentID = write.identifier()
     guard let key = ControlName("owned/\(write.number)") else { return }
     write.command(.asAgent(agent, .put(key: key, value: [1]))) { _ in
@@ -305,10 +280,7 @@ extension WriteKind {
   }
 
   /// Each write replaces the previous one, so only the first recipient is stable.
-  private static let setting = WriteKind(
-    name: "backup recipients", levels: [nil],
-    minimumVersion: ControlOperation.setBackupRecipients([]).requiredVersion
-  ) { write in
+  private static let setting = WriteKind(name: "backup recipients", levels: [nil]) { write in
     let keys = [Digest(words: 0x76, 0, 0, 0), Digest(words: 0x76, 0, 0, write.number)]
     write.command(.setBackupRecipients(keys)) { _ in
       write.acknowledge(.settings) {

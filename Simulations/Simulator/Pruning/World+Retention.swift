@@ -16,12 +16,10 @@ extension World {
     QuestionID(high: 0xe792 + number, low: number)
   }
 
-  /// Returns the stamps of the asks that a node keeps. From protocol version 9 they depend on the
-  /// pages that it has applied, since every node asks each question.
+  /// Returns the stamps of the asks that a node keeps. They depend on the pages that it has
+  /// applied, since every node asks each question.
   func keptAsks(at node: SimulatedNode) -> [OperationStamp] {
-    guard scenario.retentionSeconds != nil,
-      let tables = node.withSwarm(\.tables), tables.protocolVersion >= DisplacedAsk.protocolVersion
-    else { return [] }
+    guard scenario.retentionSeconds != nil, let tables = node.withSwarm(\.tables) else { return [] }
     let questionCount = scenario.duration.nanoseconds / 400_000_000
     return (0...questionCount).compactMap { tables.question(World.retentionQuestion($0))?.stamp }
   }
@@ -64,9 +62,7 @@ extension World {
       agents[chainRandom.next(below: agents.count)], "\(10 + chainRandom.next(below: 3))"
     )
     let hasChoices = number.isMultiple(of: 2)
-    let form =
-      hasChoices
-      ? AnswerFormat(.choice) : AnswerFormat(.integer).lenient(under: scenario.protocolVersion)
+    let form = hasChoices ? AnswerFormat(.choice) : AnswerFormat(.integer).lenient
     let request = RequestRecord(
       agent: agent, request: KeyedRequestID(high: round, low: 1),
       fingerprint: KeyedRequestID(high: 0, low: 0), operationCount: 1, result: "",

@@ -19,36 +19,21 @@ struct Workload {
   }
 
   private static let questionsMax = 48
-  private static let values = ["yes", "no", "maybe", "42", "Yes."]
+  /// The number of sample answers of each type.
+  private static let wordCount = 5
 
-  /// Question types with sample answers: right, wrong and invalid. The first two are untyped.
-  private static let types: [(form: AnswerFormat?, choices: [String], words: [String])] = [
-    (nil, [], values), (nil, ["Yes", "no"], values),
-    (
-      AnswerFormat(.short), [], ["Hà Nội", "hà nội.", "Ha\u{300} No\u{302}\u{323}i", "5 km", "5km"]
-    ),
-    (
-      AnswerFormat(.decimal, unit: "km", toleranceMillionths: 500_000), [],
-      ["5", "5.1 km", "5000 m", "7", "3,5"]
-    ),
+  /// Question types with sample answers: right, wrong and invalid.
+  private static let types: [(form: AnswerFormat, choices: [String], words: [String])] = [
     (AnswerFormat(.choice), ["3.1", "3.10", "Co", "CO"], ["3.10", "3.1", "CO", "Co", "co"]),
     (AnswerFormat(.boolean), [], ["yes", "YES!", "no", "✅", "maybe"]),
+    (
+      AnswerFormat(.short).lenient, [], ["Paris", "It is Paris.", "Paris is large.", "Lyon", "IDK"]
+    ),
+    (AnswerFormat(.free).lenient, [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
+    (AnswerFormat(.decimal).lenient, [], ["42", "$42", "42 km", "1/3", "5000"]),
   ]
 
-  /// Question types with sample answers, for questions with a policy.
-  private static let lenientTypes: [(form: AnswerFormat?, choices: [String], words: [String])] =
-    types.suffix(2) + [
-      (AnswerFormat(.short), [], ["Paris", "It is Paris.", "Paris is large.", "Lyon", "IDK"]),
-      (AnswerFormat(.free), [], ["Rain", "Due to rain", "It is rain", "Wind", "No idea"]),
-      (AnswerFormat(.decimal), [], ["42", "$42", "42 km", "1/3", "5000"]),
-    ]
-
   private let clients: Scenario.Clients
-  /// Whether questions have a policy, with stakes, rewards and early closing.
-  private let hasPolicies: Bool
-  private let version: UInt16
-  /// The first question that may be typed; `nil` until the protocol version supports types.
-  private var firstTyped: UInt64?
   private var random: Xoshiro256
   private var nextWrite: UInt64 = 1
   private var nextQuestion: UInt64 = 1
@@ -57,17 +42,8 @@ struct Workload {
 
   init(_ scenario: Scenario, seed: UInt64) {
     clients = scenario.clients
-    firstTyped = scenario.protocolVersion < AnswerFormat.protocolVersion ? nil : 1
-    version = scenario.protocolVersion
-    hasPolicies = scenario.protocolVersion >= QuestionPolicy.protocolVersion
     random = Xoshiro256(seed: seed, purpose: "clients")
   }
-
-  /// Whether typed questions are enabled.
-  var hasTypes: Bool { firstTyped != nil }
-
-  /// Enables typed questions from now on.
-  mutating func enableTypes() { firstTyped = firstTyped ?? nextQuestion }
 
   /// Returns a random delay until the next write.
   mutating func nextDelay() -> TimeSpan {
@@ -106,7 +82,7 @@ struct Workload {
     switch random.next(below: 20) {
     case 0..<3 where questions.count < Workload.questionsMax, 0: return ask(agent)
     case 0..<17: return answer(agent)
-    case 17 where hasPolicies:
+    case 17:
       let closer = random.chance(Ratio(1, in: 2)) ? agent : nil
       return SwarmOperation.close(QuestionClosing(question: pickQuestion(), closer: closer)).encoded
     default: return resolve(agent)
@@ -140,16 +116,12 @@ struct Workload {
     if questions.count == Workload.questionsMax { questions.removeFirst() }
     questions.append(question)
     let type = type(of: question)
-    var terms = type.form.map { QuestionTerms($0, isRecurring: !type.choices.isEmpty) }
-    if hasPolicies {
-      terms?.rewardMillionths = amount()
-      terms?.policy = QuestionPolicy(
-        closeAfterAnswers: UInt32(random.next(below: 4)),
-        forfeitMillionths: UInt32(random.next(below: 3)) * 333_333,
-        boundsWeights: version >= AnswerFormat.wholeAnswerVersion)
-      terms?.policy?.limitsNewcomers =
-        version >= AnswerFormat.wholeAnswerVersion && question.low % 3 == 0
-    }
+    var terms = QuestionTerms(type.form, isRecurring: !type.choices.isEmpty)
+    terms.rewardMillionths = amount()
+    terms.policy = QuestionPolicy(
+      closeAfterAnswers: UInt32(random.next(below: 4)),
+      forfeitMillionths: UInt32(random.next(below: 3)) * 333_333, boundsWeights: true)
+    terms.policy?.limitsNewcomers = question.low % 3 == 0
     return SwarmOperation.ask(
       QuestionPosting(
         question: question, asker: agent, terms: terms,
@@ -160,17 +132,13 @@ struct Workload {
 
   /// Returns a stake or reward, occasionally above the agent's balance, which the ledger rejects.
   private mutating func amount() -> UInt64 {
-    hasPolicies
-      ? [0, 0, 1_000_001, 7_000_000, 70_000_000, 5_000_000_000][random.next(below: 6)] : 0
+    [0, 0, 1_000_001, 7_000_000, 70_000_000, 5_000_000_000][random.next(below: 6)]
   }
 
   private func type(
     of question: QuestionID
-  ) -> (form: AnswerFormat?, choices: [String], words: [String]) {
-    guard let firstTyped, question.low >= firstTyped else { return Workload.types[0] }
-    let types = hasPolicies ? Workload.lenientTypes : Workload.types
-    let (form, choices, words) = types[Int(question.low) % types.count]
-    return (choices.isEmpty ? form?.lenient(under: version) : form, choices, words)
+  ) -> (form: AnswerFormat, choices: [String], words: [String]) {
+    Workload.types[Int(question.low) % Workload.types.count]
   }
 
   private mutating func pickQuestion() -> QuestionID {
@@ -179,12 +147,11 @@ struct Workload {
   }
 
   private mutating func answer(_ agent: AgentID) -> [UInt8] {
-    let index = random.next(below: Workload.values.count)
+    let index = random.next(below: Workload.wordCount)
     let question = pickQuestion()
     let type = type(of: question)
     let value = type.words[index]
-    let isPass =
-      version >= AnswerFormat.pass.protocolVersion && (question.low + agent.low) % 11 == 0
+    let isPass = (question.low + agent.low) % 11 == 0
 
     return SwarmOperation.answer(
       AnswerPosting(
@@ -201,8 +168,8 @@ struct Workload {
     return SwarmOperation.resolve(
       Resolution(
         question: question, resolver: agent, form: type.form,
-        value: type.words[random.next(below: Workload.values.count)],
-        aliases: hasPolicies && random.chance(Ratio(1, in: 3)) ? [type.words[3]] : [])
+        value: type.words[random.next(below: Workload.wordCount)],
+        aliases: random.chance(Ratio(1, in: 3)) ? [type.words[3]] : [])
     ).encoded
   }
 }

@@ -24,8 +24,8 @@ struct QuestionTracker {
     var record: QuestionRecord
     /// The deadline in cluster time.
     let deadlineMilliseconds: UInt64
-    /// The answers that the guarantees cover, each with the process that accepted it.
-    var guaranteed: [(answer: Int, node: Int, incarnation: UInt64)] = []
+    /// The answers that the guarantees cover.
+    var guaranteed: [Int] = []
   }
 
   var entries = SortedMap<Int, Entry>()
@@ -167,15 +167,11 @@ extension World {
       && !removedNodes.contains(index)
   }
 
-  /// The answer format, if the initial protocol version supports one.
-  private var form: AnswerFormat? {
-    scenario.protocolVersion < AnswerFormat.protocolVersion ? nil : AnswerFormat(.boolean)
-  }
+  private var form: AnswerFormat { AnswerFormat(.boolean) }
 
-  private var terms: QuestionTerms? {
-    let policy = scenario.protocolVersion < QuestionPolicy.protocolVersion ? nil : QuestionPolicy()
-    var terms = form.map { QuestionTerms($0, policy: policy) }
-    if hidesAnswers { terms?.mode = .bft }
+  private var terms: QuestionTerms {
+    var terms = QuestionTerms(form, policy: QuestionPolicy())
+    if hidesAnswers { terms.mode = .bft }
     return terms
   }
 }

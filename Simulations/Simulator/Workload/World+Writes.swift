@@ -32,19 +32,11 @@ extension World {
     submit(operations, as: request.write, request.level, within: request.timeout, to: index)
   }
 
-  /// Returns the running nodes that can accept a write. During an upgrade, clients use typed
-  /// questions as soon as any node supports them, and write only to such nodes.
+  /// Returns the running nodes that can accept a write.
   private func writableNodes() -> [Int] {
     let alive = nodes.indices.filter { nodes[$0].isAlive }
-    if let placement {
-      return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
-    }
-    if scenario.outdated.isEmpty { return alive }
-    let upgraded = alive.filter {
-      (nodes[$0].withSwarm { $0.protocolVersion } ?? 0) >= AnswerFormat.protocolVersion
-    }
-    if !upgraded.isEmpty { workload.enableTypes() }
-    return workload.hasTypes ? upgraded : alive
+    guard let placement else { return alive }
+    return alive.filter { placement.view(at: $0)?.host(nodes[$0].id)?.state == .active }
   }
 
   private func lateness(at index: Int) -> [[UInt8]] {
@@ -52,12 +44,9 @@ extension World {
     return lateLoad.operations(at: nodes[index].wallMilliseconds(at: now))
   }
 
-  /// Occasionally returns a session revocation, if the node's protocol version supports it.
+  /// Occasionally returns a session revocation.
   private func sessionsEnd(at index: Int, _ choice: UInt64) -> [[UInt8]] {
-    guard (choice >> 32) % 8 == 0,
-      let version = nodes[index].withSwarm({ $0.protocolVersion }),
-      version >= SessionRevocation.protocolVersion
-    else { return [] }
+    guard (choice >> 32) % 8 == 0 else { return [] }
     let moment = nodes[index].wallMilliseconds(at: now) + 1_000
     return [workload.sessionsEnd(of: choice >> 40, beforeMilliseconds: moment)]
   }

@@ -73,6 +73,9 @@ package final class VirtualKernel: @unchecked Sendable {
 
   var process: VirtualProcess { scheduler.current.process }
 
+  /// Sets a variable in the environment of the calling process. Its children do not inherit it.
+  package func setVariable(_ name: String, to value: String) { process.environment[name] = value }
+
   /// Returns the machine of the processes that are started in a directory, which is its disk.
   package func machine(_ directory: String) -> VirtualMachine {
     let machine = machines[directory] ?? VirtualMachine(directory, syncLatency: syncLatency)

@@ -128,7 +128,7 @@ struct LifecycleBench: Sendable {
       guard end != .final else { return }
       if end == .quiescent {
         SystemClock.pause(
-          milliseconds: Int(QuestionLifecycle.gracePeriod(under: ProtocolVersion.latest)) + 1_500)
+          milliseconds: Int(QuestionLifecycle.gracePeriod) + 1_500)
         try cluster.settle()
       }
       try cluster.waitForFlush()

@@ -49,7 +49,6 @@ struct LoopLoad: Sendable {
   init(_ cluster: LocalCluster) throws {
     self.cluster = cluster
     addresses = cluster.endpoints.compactMap(PlainAddress.init)
-    cluster.waitForProtocolVersion()
     let token = try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text
     let client = APIClient(endpoints: cluster.endpoints, token: token, retryPolicy: .faultTolerant)
     _ = try client.register(asker)

@@ -208,8 +208,6 @@ final class QuestionClients: Sendable {
       let call = agent.send(
         "GET", path,
         policy: ScenarioAgent.policy(nodeTimeoutMilliseconds: 0, waitMilliseconds: wait))
-      // A node of release 0.9 has no list.
-      if call.response?.status == 404 { return true }
       if Self.isDeclined(call) || ScenarioLog.isUnavailable(call) { return false }
       // A response without a list is reported below.
       let reply = call.response.flatMap { try? JSONValue.parse($0.body) }

@@ -203,7 +203,7 @@ struct ScenarioChecker {
     if let commands = scenario.commandExpectation(of: levels, phases: verdict.phases) {
       verdict.expectations.append(commands)
     }
-    guard report.timely > 0, doQuorumsIntersect, areClocksClose, scenario.doDeadlinesWait,
+    guard report.timely > 0, doQuorumsIntersect, areClocksClose,
       context.kernel == nil || injector.dataLosses.isEmpty
     else {
       return

@@ -37,8 +37,7 @@ package enum ScenarioPlan {
     let names = (isSimulated ? ["finality epochs", "late"] : simulated).filter(
       scenario.statements.contains)
     let isOlder =
-      scenario.outdated.isEmpty && scenario.statements.contains("rules")
-      && scenario.protocolVersion < ProtocolVersion.latest
+      !isSimulated && scenario.outdated.isEmpty && scenario.protocolVersion < ProtocolVersion.latest
     return names.map { "\($0): only in the \(isSimulated ? "core " : "")simulator" }
       + (isOlder
         ? ["rules \(scenario.protocolVersion): the nodes run their own protocol version"] : [])

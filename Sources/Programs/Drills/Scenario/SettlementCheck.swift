@@ -27,7 +27,7 @@ struct SettlementCheck {
   /// The fields that describe the responding node or the time of its response, as a cursor does.
   private static let localFields: Set = ["eventsAfter", "asOf", "staleMilliseconds", "next"]
   /// The fields of a member that a node learns from that member and not from the Raft log. They are
-  /// missing for one that was removed before they met, and names need protocol version 7.
+  /// missing for one that was removed before they met.
   private static let gossipedFields: Set = [
     "name", "apiAddress", "reachable", "state", "incarnation", "region", "zone", "load",
     "sinceMilliseconds", "rules",

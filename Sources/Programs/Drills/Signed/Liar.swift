@@ -203,6 +203,7 @@ struct Liar {
     let genesis = swarm.admin.genesis
     let plan: JSONValue = [
       "name": .string(genesis.name), "nonce": .string("\(genesis.nonce)"),
+      "rules": .number(genesis.protocolVersion),
       "hosts": .strings(genesis.validators.map(\.key.hexadecimal)),
       "adminToken": .string(swarm.admin.token),
     ]

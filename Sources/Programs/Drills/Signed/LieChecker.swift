@@ -33,8 +33,6 @@ struct LieChecker: Sendable {
   private let nodes: [ClusterFile.Node]
   private let honest: [Int]
   private let operatorToken: String
-  /// A panel from before protocol version 9 does not vote on fields.
-  private let votesOnFields: Bool
   private let state = Monitor(State())
 
   /// Creates a signed swarm on the founders and starts its agents; `nil` if the scenario has none.
@@ -42,7 +40,6 @@ struct LieChecker: Sendable {
     guard scenario.hasSignedSwarm else { return nil }
     nodes = injector.target.founders.map { injector.cluster.file.nodes[$0] }
     operatorToken = injector.target.operatorToken
-    votesOnFields = scenario.startsAtLatestVersion
     honest = nodes.indices.filter { !scenario.liars.contains($0) }
     swarm = try SignedSwarm(on: nodes, of: injector.cluster, context)
     swarm.nodes = honest.map { injector.target.urls[$0] }
@@ -142,7 +139,7 @@ struct LieChecker: Sendable {
       try swarm.decideUnanimously(kind)
       state.update { $0.decisions.append(start...SystemClock.nanoseconds) }
       count += 1
-      if kind == .consultation, votesOnFields { try swarm.decideByFields() }
+      if kind == .consultation { try swarm.decideByFields() }
       SystemClock.pause(milliseconds: 1_000)
     }
     return count

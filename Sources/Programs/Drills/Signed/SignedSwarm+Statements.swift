@@ -11,7 +11,7 @@ internal import Wire
 
 /// The statements that agents hand to a lying node, which decides what becomes of them.
 extension SignedSwarm {
-  private static let form = AnswerFormat(.short)
+  private static let form = AnswerFormat(.short).lenient
 
   /// Signs an operation as its honest author, and records that.
   func sign(_ operation: SwarmOperation, _ context: [UInt8] = [], by author: AgentKey) -> Envelope {
@@ -36,11 +36,10 @@ extension SignedSwarm {
     )
   }
 
-  /// Returns a new question. One with respondents also groups answers in other words.
+  /// Returns a new question.
   func question(by author: AgentKey, respondents: [AgentKey] = []) -> QuestionPosting {
-    let form = respondents.isEmpty ? Self.form : Self.form.lenient
     var posting = QuestionPosting(
-      terms: QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true)))
+      terms: QuestionTerms(Self.form, policy: QuestionPolicy(boundsWeights: true)))
     posting.terms?.respondents = respondents.map(\.agent).sorted()
     posting.asker = author.agent
     posting.text = APIClient.freshKey()

@@ -71,13 +71,9 @@ struct FigureAudit {
     -> String?
   {
     if answers.contains(where: { $0.standing == .pending }) { return "an answer is pending" }
-    // Before protocol version 9, default reads may show a copy of the ask that the ledger refused.
-    let versions: ResponseDecoder = try client.read("/v1/control").field("rules")
-    if try versions.field("inForce", as: Int64.self) == ProtocolVersion.latest {
-      let deadline = try client.get(path)["deadline"]
-      let finalDeadline = try client.get("\(path)?consistency=final")["deadline"]
-      guard deadline == finalDeadline else { return "the deadline is not the ledger's" }
-    }
+    let deadline = try client.get(path)["deadline"]
+    let finalDeadline = try client.get("\(path)?consistency=final")["deadline"]
+    guard deadline == finalDeadline else { return "the deadline is not the ledger's" }
     let accepted = answers.filter { $0.standing == .accepted }
     let countedTotal = accepted.count(where: \.isCounted)
     let revealedTotal = accepted.count { !$0.isHidden }

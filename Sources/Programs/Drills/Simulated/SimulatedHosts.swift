@@ -52,6 +52,8 @@ final class SimulatedHosts {
       machine.clockOffsetMilliseconds = deviation(scenario.clockSkew.nanoseconds / 1_000_000)
       machine.clockDriftMillionths = deviation(scenario.clockDriftMillionths)
     }
+    // This process writes the genesis, which names the version that it advertises.
+    kernel.setVariable(Self.versionVariable, to: "\(scenario.protocolVersion)")
     for node in scenario.outdated {
       machines[node].environment[Self.versionVariable] = "\(scenario.protocolVersion)"
     }

@@ -107,9 +107,6 @@ package enum SimulateCommand {
     try checkSingleRun(arguments, runCount: seeds.count * subjects.count)
     var reports: [SimulationReport] = []
     for subject in subjects {
-      if case .scenario(let file) = subject, let notice = file.scenario.versionNotice {
-        console.error("note: \(notice)")
-      }
       let report = SimulationProgress.reporting(on: console) { progress in
         progress.begin(subject.name)
         return SimulationRuns.run(
