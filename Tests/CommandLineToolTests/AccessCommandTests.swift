@@ -28,8 +28,8 @@ import Testing
   func `send a token with reads, or report that one is missing`(arguments: [String]) throws {
     let server = try FakeServer { _ in (401, #"{"detail":"no token"}"#) }
     defer { server.stop() }
-    let genesis = directory.file("n1")
-    #expect(tool.transcript("node", "init", "--dir", genesis).status == 0)
+    let genesis = directory.file("plan")
+    #expect(tool.transcript("cluster", "plan", "127.0.0.1", "--dir", genesis).status == 0)
     let arguments =
       arguments + (arguments[0] == "ledger" ? ["--genesis", "\(genesis)/genesis.json"] : [])
     let rejected = run(arguments, server)

@@ -43,14 +43,18 @@ import Testing
     #expect(
       tool.transcript("cluster", "plan", "--secure", "--dir", planDirectory, "192.0.2.1").status
         == 0)
-    let (issued, node) = (directory.file("issued"), directory.file("n2"))
+    let issued = directory.file("issued")
     func issue(_ host: String) -> Int32 {
       tool.transcript("cluster", "credentials", host, "--dir", planDirectory, "--to", issued).status
     }
     #expect(issue("no host") == 64 && issue("node-2.example") == 0 && issue("192.0.2.2") == 1)
-    let result = tool.transcript("node", "init", "--dir", node, "--secure", "--credentials", issued)
-    #expect(result.status == 0, "\(result.errors)")
-    try expectSecure(node)
+    #expect(
+      try Files.names(in: issued).sorted() == ["api.crt", "api.key", "ca.crt", "operator.hash"])
+    #expect(try text("\(issued)/ca.crt") == text("\(planDirectory)/ca.crt"))
+    #expect(try text("\(issued)/api.key") != text("\(planDirectory)/node-1/api.key"))
+    #expect(
+      try OperatorToken.digest(contentsOf: "\(issued)/operator.hash")
+        == OperatorToken(contentsOf: "\(planDirectory)/operator.token").digest)
   }
 
   @Test func `creates no CA when a certificate is supplied`() throws {

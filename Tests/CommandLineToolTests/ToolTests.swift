@@ -98,10 +98,7 @@ import Testing
     (["cluster", "up", "--base-port", "70000"], "--base-port is '70000'"),
     (["version", "extra"], "unexpected argument 'extra'"),
     (["completion", "tcsh"], "unsupported shell 'tcsh': expected bash, zsh, fish"),
-    (
-      ["node", "init", "--dir", "/nonexistent/x", "--listen", "here"],
-      "--listen is 'here': expected"
-    ),
+    (["node", "start", "--dir", "x", "--advertise", "h:2"], "--advertise is 'h:2': expected"),
   ])
   func `exits with status 64 on a usage error`(
     arguments: [String], expected: String

@@ -189,7 +189,7 @@ class Growth(unittest.TestCase):
         self.join(2)
         self.assertIn("used by another node", self.tool("node join ../h2.example.invitation", 3, status=1))
 
-        self.tool(f"node init --dir plain --join {self.tool('node ticket')}", 4)
+        self.tool(f"node join {self.tool('node ticket')} --dir plain --listen 127.0.0.1 --no-start", 4)
         self.start(4, "plain")
         eventually(lambda: self.assertIn("loopback", self.tool("node health --dir plain", 4, status=1)))
 

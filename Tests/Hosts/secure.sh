@@ -72,9 +72,13 @@ step 'node health' "$program" node health --live --dir "$cluster/node-2"
 
 step 'credentials for a fifth node' \
   "$program" cluster credentials 127.0.0.5 --dir "$cluster" --to "$work/n5.tls"
-step 'its directory' "$program" node init --dir "$work/n5" --secure --credentials "$work/n5.tls" \
-  --listen "127.0.0.5:$port" --api "127.0.0.5:$port" \
-  --join "$("$program" node ticket --token-file "$operator")"
+cat >"$work/n5.json" <<JSON
+{"name": "node-5", "transport": {"listen": ["127.0.0.5:$port"], "advertise": "127.0.0.5:$port"},
+ "api": {"listen": "127.0.0.5:$port", "advertise": "127.0.0.5:$port",
+  "certificateFile": "$work/n5.tls/api.crt", "privateKeyFile": "$work/n5.tls/api.key"}}
+JSON
+step 'its directory' "$program" node join "$("$program" node ticket --token-file "$operator")" \
+  --dir "$work/n5" --settings "$work/n5.json" --master-key "$work/n5.key" --no-start
 "$program" node start --dir "$work/n5" 2>"$work/n5.log" &
 joiner=$!
 eventually 'it joins' \

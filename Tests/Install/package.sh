@@ -71,10 +71,11 @@ step 'four nodes stop' swarmoracle cluster down --dir "$cluster"
 rm -r "$cluster"
 step 'demonstration' swarmoracle demo
 step 'directory of a service' \
-  runuser -u swarmoracle -- swarmoracle node init --dir "$data/package-test"
+  runuser -u swarmoracle -- swarmoracle cluster plan 127.0.0.1 --dir "$data/package-test"
 
 step 'removed' apt-get purge -q -y swarmoracle
 step 'nothing is left but data' bash -c '
   left="$(grep -vxF "$0" <<<"$1")"
   echo "$left"
-  [ "$left" = "$2" ] && [ -f "$2/package-test/node.json" ]' "$traces_before" "$(traces)" "$data"
+  [ "$left" = "$2" ] && [ -f "$2/package-test/node-1/node.json" ]' \
+  "$traces_before" "$(traces)" "$data"

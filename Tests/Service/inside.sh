@@ -34,14 +34,24 @@ as_node() { runuser -u swarmoracle -- swarmoracle "$@"; }
 systemd-analyze verify swarmoracle@n1.service
 passed "the unit, $(systemd-analyze security --no-pager swarmoracle@n1 | tail -1 | tr -s ' ')"
 
+swarmoracle cluster plan 127.0.0.1 --dir /root/plan >/dev/null
+mv /root/plan/node-1 "$directory/n1"
+chown -R swarmoracle: "$directory/n1"
+
+# Creates the directory of a voter that joins the first node with a token.
+create_voter() {
+  local peers="127.0.0.1:400$1" api="127.0.0.1:800$1" settings="$directory/n$1.json"
+  cat >"$settings" <<JSON
+{"name": "n$1", "transport": {"listen": ["$peers"], "advertise": "$peers"},
+ "api": {"listen": "$api", "advertise": "$api"}}
+JSON
+  as_node node ticket --role voter --api 127.0.0.1:8001 \
+    --token-file "$directory/n1/operator.token" |
+    as_node node join - --dir "$directory/n$1" --settings "$settings" --no-start >/dev/null
+}
+
 for number in 1 2 3; do
-  join=()
-  if [ "$number" -gt 1 ]; then
-    join=(--join "$(as_node node ticket --role voter --token-file "$directory/n1/operator.token" \
-      --api 127.0.0.1:8001)")
-  fi
-  as_node node init --dir "$directory/n$number" --listen "127.0.0.1:400$number" \
-    --api "127.0.0.1:800$number" "${join[@]}" >/dev/null
+  [ "$number" -eq 1 ] || create_voter "$number"
   systemctl start "swarmoracle@n$number"
   # Started is a node that serves: nobody has to wait for it.
   as_node node health --dir "$directory/n$number" >/dev/null || failed "node $number is not ready"
@@ -77,10 +87,8 @@ passed 'a node stops in good order'
 passed 'an upgrade behind HAProxy'
 
 cd /root
-swarmoracle operator init --api 127.0.0.1:8001 --to keys >/dev/null
-swarmoracle node trust keys/operator.pub --dir "$directory/n1" >/dev/null
 swarmoracle member add 127.0.0.1 --name n4 --to - --api 127.0.0.1:8001 \
-  --key-file keys/operator.key --token-file "$directory/n1/operator.token" |
+  --key-file plan/operator.key --token-file "$directory/n1/operator.token" |
   swarmoracle node join - --timeout 2m --master-key "$directory/master-keys/n4.key"
 [ "$(property 4 UnitFileState) $(property 4 ActiveState)" = 'enabled active' ] ||
   failed 'node join left no service'

@@ -53,13 +53,8 @@ extension Tool {
 
   private static func addressesSwarm(_ command: Subcommand) -> Bool {
     [.panel, .agent, .memory, .keys].contains(command.group)
-      || [
-        "ledger", "validators", "cluster validators", "settings", "backup create", "export",
-        "erase",
-      ]
-      .contains {
-        command.name.hasPrefix($0)
-      }
+      || ["ledger", "validators", "settings", "backup create", "export", "erase"]
+        .contains { command.name.hasPrefix($0) }
   }
 
   private static let versionCommand = Subcommand(

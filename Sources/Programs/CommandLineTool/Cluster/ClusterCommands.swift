@@ -9,7 +9,7 @@ enum ClusterCommands {
   static func all(_ launcher: NodeLauncher) -> [Subcommand] {
     [
       up(launcher), status, ClusterLogs.command(launcher), kill(launcher), stop(launcher),
-      start(launcher), down(launcher), ValidatorCommands.cluster(launcher),
+      start(launcher), down(launcher),
     ] + ClusterFaultCommands.all(launcher) + LeaderCommands.all
   }
 

@@ -3,8 +3,10 @@ internal import Platform
 internal import Primitives
 internal import ProgramKit
 
-/// The commands that list and change the validator set, through one node or a whole local cluster.
+/// The commands that list and change the validator set.
 enum ValidatorCommands {
+  static let path = "/v1/ledger/validators"
+
   static let list = Subcommand(
     "validators", group: .node, summary: "List the BFT validators and pending changes",
     details: """
@@ -18,10 +20,15 @@ enum ValidatorCommands {
     ]
   ) { arguments, console in
     let client = try APIOptions.credentials(arguments).client(APIOptions.endpoints(arguments))
-    return try show(try client.read(path), arguments, console) {
+    let response = try client.read(path)
+    let view = try ValidatorsView(from: response)
+    if arguments.wantsJSON {
+      console.write(response.json)
+    } else {
       // Without names the table still has the keys.
-      (try? NodeNames(querying: client)) ?? NodeNames()
+      console.write(view.text(console, names: (try? NodeNames(querying: client)) ?? NodeNames()))
     }
+    return ExitStatus.success
   }
 
   static let change = Subcommand(
@@ -96,163 +103,7 @@ enum ValidatorCommands {
   ) throws -> [String] {
     try arguments.values(option).map { text in
       if Digest(hexadecimal: text) != nil { return text }
-      if let members = try AdminRequests.status(of: directory).members {
-        return try NodeNames(members).id(of: text)
-      }
-      // A node of an earlier release lists its members only in the API.
-      let settings = try NodeSettings(
-        contentsOf: Files.resolve(NodeSettings.fileName, in: directory))
-      let credentials = try APIOptions.explicitCredentials(arguments).completed(from: directory)
-      return try NodeNames(querying: credentials.client([settings.apiURL])).id(of: text)
+      return try NodeNames(AdminRequests.status(of: directory).members).id(of: text)
     }
-  }
-
-  static func cluster(_ launcher: NodeLauncher) -> Subcommand {
-    Subcommand(
-      "cluster validators", group: .cluster,
-      summary: "List or change the BFT validators of a local cluster",
-      details: """
-        With --add or --remove, every running validator approves the change, and the command
-        waits until it takes effect. With n validators, one change can add up to (n - 1) / 3
-        (at least one) and remove as many, and four must remain.
-        """,
-      options: [
-        ClusterCommands.directoryOption, .output,
-        .value("add", "NODE", "node to add as a validator; may be repeated"),
-        .value("remove", "NODE", "validator to remove; may be repeated"),
-      ],
-      examples: [
-        Subcommand.Example("cluster validators", "list the validators"),
-        Subcommand.Example(
-          "cluster validators --remove 5", "node 5 stops validating but stays in the cluster"),
-        Subcommand.Example("cluster validators --add 5 --remove 2", "replace node 2 with node 5"),
-      ]
-    ) { arguments, console in
-      let cluster = try LocalCluster(
-        opening: arguments.value("dir") ?? LocalCluster.defaultDirectory, launcher: launcher)
-      func ids(_ option: String) throws -> [String] {
-        try arguments.values(option).map { try cluster.node(named: $0).id }
-      }
-      let change = ClusterChange(
-        cluster: cluster, added: try ids("add"), removed: try ids("remove"), swarm: arguments.swarm,
-        token: try APIOptions.token(arguments))
-      if cluster.running.isEmpty, try !ClusterTarget(arguments).isLocal, arguments.has("dir") {
-        guard change.isEmpty else {
-          throw WorkFailure(
-            "no nodes are running on this host; see \(ThisProgram.name) member role --help")
-        }
-        return try list.run(arguments, console)
-      }
-      if !change.isEmpty {
-        if let failure = try change.run(console) {
-          console.error(failure)
-          return ExitStatus.failure
-        }
-      }
-      return try show(try change.query(path), arguments, console) {
-        NodeNames(local: cluster.file.nodes)
-      }
-    }
-  }
-
-  static let path = "/v1/ledger/validators"
-
-  private static func show(
-    _ response: ResponseDecoder, _ arguments: ArgumentList, _ console: Console,
-    names: () -> NodeNames
-  ) throws -> Int32 {
-    let view = try ValidatorsView(from: response)
-    if arguments.wantsJSON {
-      console.write(response.json)
-    } else {
-      console.write(view.text(console, names: names()))
-    }
-    return ExitStatus.success
-  }
-}
-
-/// A validator set change approved by the nodes of a local cluster.
-struct ClusterChange {
-  /// The time for the change to take effect once a quorum has approved it.
-  private static let timeoutMilliseconds = 30_000
-
-  let cluster: LocalCluster
-  let added: [String]
-  let removed: [String]
-  var swarm: String?
-  var token: String?
-
-  private var credentials: APICredentials {
-    swarm == nil
-      ? cluster.credentials
-      : APICredentials(token: token).completed(from: cluster.directory, swarm: swarm)
-  }
-
-  private func endpoint(_ index: Int) throws -> String {
-    APIClient.address(try cluster.node(index).api, swarm: swarm)
-  }
-
-  var isEmpty: Bool { added.isEmpty && removed.isEmpty }
-
-  /// Queries the first running node that responds.
-  func query(_ path: String) throws -> ResponseDecoder {
-    let running = try cluster.running.map(endpoint)
-    guard !running.isEmpty else { throw AdminRequests.Refusal(description: "no nodes are running") }
-    return try credentials.client(running).read(path)
-  }
-
-  /// Collects approvals from the running validators, and waits for the next epoch. Returns an error
-  /// message on failure.
-  func run(_ console: Console) throws -> String? {
-    let view = try ValidatorsView(from: query(ValidatorCommands.path))
-    var approvals = 0
-    var refusal = "start more validators and retry"
-    for index in cluster.running {
-      let node = try cluster.node(index)
-      // Once a quorum has approved, the others may already have applied the change.
-      guard view.voterIDs.contains(node.id), approvals < view.quorum else { continue }
-      do {
-        _ = try AdminRequests.send(
-          AdminRequests.consent(add: added, remove: removed), toNodeIn: node.dir, swarm: swarm)
-        approvals += 1
-      } catch {
-        // A validator may be unresponsive or lagging.
-        refusal = replacingIDs("\(error)")
-      }
-    }
-    guard approvals > 0 else { return refusal }
-    guard approvals >= view.quorum else {
-      return "\(approvals) of \(view.voterIDs.count) validators approved, but \(view.quorum) are "
-        + "required: "
-        + refusal
-    }
-    console.error(
-      "\(approvals) of \(view.voterIDs.count) validators approved; waiting for the change")
-    return try wait(after: view.epoch)
-  }
-
-  /// Waits until every running node is in a later epoch.
-  private func wait(after epoch: Int64) throws -> String? {
-    var backoff = Backoff(milliseconds: ClusterChange.timeoutMilliseconds)
-    var waiting = cluster.running
-    while true {
-      waiting = try waiting.filter { index in
-        let client = credentials.client(polling: try endpoint(index))
-        // A node that does not respond is polled again.
-        guard let response = try? client.read(ValidatorCommands.path) else { return true }
-        return try ValidatorsView(from: response).epoch <= epoch
-      }
-      guard let first = waiting.first else { return nil }
-      guard backoff.wait() else {
-        return "node-\(first) has not seen the change after "
-          + "\(ClusterChange.timeoutMilliseconds / 1_000) s; it takes effect once a quorum is "
-          + "available"
-      }
-    }
-  }
-
-  /// Replaces node ids in `text` with node names.
-  private func replacingIDs(_ text: String) -> String {
-    cluster.file.nodes.reduce(text) { $0.replacing($1.id, with: $1.name) }
   }
 }

@@ -25,7 +25,7 @@ struct StartOptions {
     }
   }
 
-  static func seeds(_ arguments: ArgumentList) throws -> [SeedAddress] {
+  private static func seeds(_ arguments: ArgumentList) throws -> [SeedAddress] {
     do throws(SeedAddress.ParseError) {
       return try SeedAddress.list(arguments.values("seeds").joined(separator: ","))
     } catch {
