@@ -125,12 +125,13 @@ enum SwarmCreation {
     let genesis = try Genesis(contentsOf: genesisPath(in: cluster.directory))
     // The default limit on agents is below that on a panel's members.
     let settings = [JSONMember(key: "maxAgents", value: .number(0))]
-    _ = try create(
-      name, settings, cluster.credentials.client(cluster.endpoints), file: file,
-      key: adminKey(of: name, in: genesis, on: Array(genesis.validators.prefix(4))), console)
+    let client = cluster.credentials.client(
+      cluster.endpoints, retryPolicy: .standard(milliseconds: 30_000))
+    let key = try adminKey(of: name, in: genesis, on: Array(genesis.validators.prefix(4)), client)
+    _ = try create(name, settings, client, file: file, key: key, console)
   }
 
-  /// In a local cluster made by release 0.8, only the nodes have the genesis.
+  /// Falls back to a node's copy, since a local cluster runs without one of its own.
   private static func genesisPath(in directory: String) throws -> String {
     let path = Files.resolve(Genesis.fileName, in: directory)
     guard !Files.exists(path), ClusterFile.exists(in: directory) else { return path }
@@ -161,20 +162,24 @@ enum SwarmCreation {
       throw UsageError("the genesis has fewer validators; name the --hosts")
     }
     return try adminKey(
-      of: name, in: genesis, on: hosts.isEmpty ? Array(genesis.validators.prefix(count)) : hosts)
+      of: name, in: genesis, on: hosts.isEmpty ? Array(genesis.validators.prefix(count)) : hosts,
+      target.client())
   }
 
-  private static func adminKey(of name: String, in cluster: Genesis, on hosts: [NodeID]) throws
-    -> AgentKey
-  {
+  private static func adminKey(
+    of name: String, in cluster: Genesis, on hosts: [NodeID], _ client: APIClient
+  ) throws -> AgentKey {
     let key = SigningKey(seed: Entropy.digest())
-    let genesis = SwarmGenesis(
+    var genesis = SwarmGenesis(
       cluster: cluster.cluster, name: name,
       nonce: SwarmGenesis.nonce(admin: AgentID(publicKey: key.publicKey)),
-      protocolVersion: SwarmGenesis.signedVersion, validators: hosts, followsHosts: false)
+      protocolVersion: ProtocolVersion.floor, validators: hosts, followsHosts: false)
     guard genesis.isValid else {
       throw UsageError("a signed swarm needs a name other than main, and 4 to 16 different hosts")
     }
+    // Below the floor, the node defers the request until the version has risen.
+    let active = try ControlView(from: client.read("/v1/control")).protocolVersion.active
+    genesis.protocolVersion = max(active, ProtocolVersion.floor)
     return AgentKey(genesis, token: "", seed: key.seed)
   }
 
@@ -186,13 +191,23 @@ enum SwarmCreation {
     if let genesis = key?.genesis {
       body = body.merging([
         "nonce": .string(genesis.nonce.description),
+        "rules": .integer(Int64(genesis.protocolVersion)),
         "hosts": .strings(genesis.validators.map(\.key.hexadecimal)), "replicas": nil,
       ])
       if let file, Files.exists(file) {
         throw UsageError("\(file) exists; move it, or pass --save")
       }
     }
-    let swarm = try post("/v1/swarms", body.object ?? [], client, file: file, key: key, console)
+    let swarm: JSONValue
+    do {
+      swarm = try post("/v1/swarms", body.object ?? [], client, file: file, key: key, console)
+    } catch let refusal as APIRefusal
+      where refusal.status == 422 && refusal.detail.hasPrefix("rules: is not a known")
+    {
+      throw WorkFailure(
+        "a signed swarm is created at a node of release \(ProtocolVersion.latestRelease) or later;"
+          + " pass --api with an upgraded node")
+    }
     if let key { console.error("its chain ID is \(key.genesis.chain.digest.hexadecimal)") }
     return swarm
   }
