@@ -3,6 +3,7 @@ import Configuration
 import JSONText
 import ProgramKit
 import ProgramTestKit
+import Records
 import Testing
 
 @Suite struct ClusterStatusTests {
@@ -67,12 +68,13 @@ import Testing
 
   /// Decodes a view of the control plane, adding the fields that the report ignores.
   private static func control(_ text: String) throws -> ControlView {
-    let given = try JSONValue.parse(Array(text.utf8)).object ?? []
-    let defaults: JSONValue = [
-      "leader": .null, "commit": .integer(0), "applied": .integer(0), "members": [],
-    ]
-    let added = (defaults.object ?? []).filter { field in !given.contains { $0.key == field.key } }
-    return try Responses.decode(.object(given + added))
+    func complete(_ given: JSONValue, with defaults: JSONValue) -> JSONValue {
+      .object((given.object ?? []) + (defaults.object ?? []).filter { given[$0.key] == nil })
+    }
+    let given = try JSONValue.parse(Array(text.utf8))
+    let view = (given["view"]?.array ?? []).map { complete($0, with: Responses.liveness("")) }
+    return try Responses.decode(
+      complete(given.merging(["view": .array(view)]), with: Responses.control()))
   }
 
   @Test func `includes each node's view of the control plane`() throws {
@@ -126,36 +128,57 @@ import Testing
     #expect(report.observer(of: report.nodes[1])?.node.index == 3)
   }
 
+  @Test func `names the members that block the latest protocol version`() throws {
+    func blocker(active: UInt16) throws -> String? {
+      let control = Responses.control([
+        "rules": Responses.rules(active: active),
+        "view": [
+          Responses.liveness("1"),
+          Responses.liveness("2", ["rules": .number(ProtocolVersion.floor)]),
+          Responses.liveness("3", ["rules": .integer(0)]),
+          Responses.liveness("4", ["rules": .integer(0), "state": "removed"]),
+        ],
+      ])
+      let nodes = try (1...4).map { index in
+        ClusterReport.Node(
+          node: ClusterFile.Node(
+            index: index, id: "\(index)", pid: 1, startTicks: 1, api: "a", quic: "q", dir: "/d"),
+          isAlive: true, status: nil, control: index == 1 ? try Responses.decode(control) : nil)
+      }
+      return ClusterReport(cluster: "x", nodes: nodes).upgradeBlocker
+    }
+    #expect(
+      try blocker(active: ProtocolVersion.floor)
+        == "the features of protocol version \(ProtocolVersion.latest) are waiting for node-2 "
+        + "(release \(ProtocolVersion.floorRelease)), node-3 (version unknown): upgrade, start or "
+        + "remove these nodes")
+    #expect(try blocker(active: ProtocolVersion.latest) == nil)
+  }
+
   @Test func `lists the nodes' health conditions without duplicates`() throws {
-    func entry(_ index: Int, _ status: JSONValue?, isAlive: Bool = true) throws
+    func entry(_ index: Int, _ conditions: JSONValue?, isAlive: Bool = true) throws
       -> ClusterReport.Node
     {
       ClusterReport.Node(
         node: ClusterFile.Node(
           index: index, id: "\(index)", pid: 1, startTicks: 1, api: "a", quic: "q",
           dir: "/d/node-\(index)"),
-        isAlive: isAlive, status: try status.map { try Responses.decode($0) })
+        isAlive: isAlive,
+        status: try conditions.map {
+          try Responses.decode(Responses.status("node-\(index)", ["troubles": $0]))
+        })
     }
-    let noQuorum = Responses.status(
-      "1",
-      [
-        "warnings": ["few; start them"],
-        "troubles": [["name": "no-quorum", "reason": "few", "remedy": "start them"]],
-      ])
-    let full = Responses.status(
-      "2", ["troubles": [["name": "disk-full", "reason": "it is full", "remedy": "make room"]]])
-    let older = Responses.status(
-      "4", ["notReady": ["the disk is full"], "warnings": ["set the clock"]])
+    let noQuorum: JSONValue = ["name": "no-quorum", "reason": "few", "remedy": "start them"]
+    let full: JSONValue = ["name": "disk-full", "reason": "it is full", "remedy": "make room"]
     let report = ClusterReport(
       cluster: "x",
       nodes: [
-        try entry(1, noQuorum), try entry(2, full), try entry(3, noQuorum), try entry(4, older),
+        try entry(1, [noQuorum]), try entry(2, [full]), try entry(3, [noQuorum]), try entry(4, []),
         try entry(5, nil), try entry(6, nil, isAlive: false),
       ])
     #expect(
       report.conditions == [
         "node-1, node-3: no-quorum: few; start them", "node-2: disk-full: it is full; make room",
-        "node-4: the disk is full", "node-4: set the clock",
         "node-5: is running but does not respond; see the end of /d/node-5/node.log",
       ])
   }

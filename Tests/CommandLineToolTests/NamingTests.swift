@@ -34,7 +34,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
 
   @Test func `resolve to a question and an agent`() {
     #expect(node.run("agent vote aaaa1 AAAA2222-0").status == 0)
-    #expect(node.calls.first == "GET /v1/questions?idPrefix=aaaa1&limit=100&statementVersion=9")
+    #expect(node.calls.first == "GET /v1/questions?idPrefix=aaaa1&limit=100")
     #expect(node.calls.last == "POST /v1/questions/\(first)/votes")
     #expect(node.server.requests.last?.body == #"{"answerOf":"\#(second)"}"#)
   }

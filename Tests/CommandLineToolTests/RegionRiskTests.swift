@@ -11,13 +11,10 @@ import Testing
 
   /// Runs `cluster status` against five voters and validators, of which only the first responds.
   private static func status(regions: [String], _ options: String) throws -> String {
-    let control: JSONValue = [
-      "role": "leader", "term": .integer(1), "leader": "a", "commit": .integer(0),
-      "applied": .integer(0), "coordination": "led",
-      "members": .array(ids.map { ["node": .string($0), "votes": .bool(true)] }),
-      "view": .array(
-        zip(ids, regions).map { ["node": .string($0), "state": "alive", "region": .string($1)] }),
-    ]
+    let control = Responses.control([
+      "leader": "a", "members": .array(ids.map { ["node": .string($0), "votes": .bool(true)] }),
+      "view": .array(zip(ids, regions).map { Responses.liveness($0, ["region": .string($1)]) }),
+    ])
     let responses: [String: JSONValue] = [
       "/v1/status": Responses.status("a"), "/v1/control": control,
       "/v1/members": ["members": .array(ids.map { Responses.member($0) })],

@@ -9,14 +9,14 @@ import Testing
     """
     {"node":"\(node)","startedAt":"2030-01-01T00:00:00.000Z","now":"2030-01-01T12:00:05.000Z",
     "ready":true,"voters":3,"votersReachable":2,"control":{"leader":"aa","term":4},
-    "troubles":[\(conditions)],"peers":[{"node":"bb","behindBundles":7}]}
+    "troubles":[\(conditions)],"protection":[],"peers":[{"node":"bb","behindBundles":7}]}
     """
   }
 
   private static let members: JSONValue = [
-    Responses.member("aa", ["apiAddress": "http://a:1", "leader": .bool(true)]),
+    Responses.member("aa", ["name": "a:1", "apiAddress": "http://a:1", "leader": .bool(true)]),
     Responses.member(
-      "bb", ["apiAddress": "http://b:2", "state": "down", "reachable": .bool(false)]),
+      "bb", ["name": "b:2", "apiAddress": "http://b:2", "state": "down", "reachable": .bool(false)]),
     Responses.member("cc", ["role": .null, "apiAddress": "http://c:3", "state": "removed"]),
   ]
 

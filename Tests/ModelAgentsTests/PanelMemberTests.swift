@@ -132,6 +132,12 @@ struct PanelMemberTests {
         && sent.map { $0["pass"] } == [nil, nil, "failed"])
   }
 
+  @Test func `a pass whose text is rejected is sent again without it`() throws {
+    let sent = try draft((200, chat("It is 12", reason: "length")), statuses: [422]).sent
+    #expect(sent.map { $0["content"] } == ["It is 12", nil])
+    #expect(sent.map { $0["cause"] } == ["tokenLimit", "tokenLimit"])
+  }
+
   @Test func `a truncated reply and a wrong key become passes with their reason`() throws {
     #expect(
       try draft((200, chat("It is 12", reason: "length"))).sent.map { $0["reasoning"] } == [

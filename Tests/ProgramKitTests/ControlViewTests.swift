@@ -8,11 +8,12 @@ import Testing
     commit: Int = 9, coordination: String = "led", states: [String: String] = [:]
   ) throws -> ControlView {
     let members = ["a", "b", "c"].map { id in
-      "{\"node\":\"\(id)\",\"state\":\"\(states[id] ?? "alive")\"}"
+      #"{"node":"\#(id)","state":"\#(states[id] ?? "alive")","role":"voter","region":"","rules":0}"#
     }
     let text = """
       {"role":"\(role)","term":\(term),"leader":\(leader.map { "\"\($0)\"" } ?? "null"),
       "commit":\(commit),"applied":\(applied),"coordination":"\(coordination)",
+      "rules":{"inForce":10,"known":10},
       "members":[{"node":"a","votes":true}],"view":[\(members.joined(separator: ","))]}
       """
     return try decode(text)

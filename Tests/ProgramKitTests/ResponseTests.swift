@@ -52,18 +52,18 @@ private func defect<View: ResponseDecodable>(_: View.Type, in text: String) thro
 
 @Suite struct ResponseViewTests {
   private static let member = """
-    {"node":"aa","role":"edge","transportAddress":"h:1","apiAddress":"http://h:2",\
+    {"node":"aa","name":"n","role":"edge","transportAddress":"h:1","apiAddress":"http://h:2",\
     "reachable":true,"state":"alive","votes":false,"leader":false}
     """
-  /// The form of release 0.8, which lacks `hasPending` and `node`.
   private static let backup = """
-    {"file":"f","bytes":7,"full":true,"height":3,"encrypted":true,"texts":1,"keys":1,\
+    {"file":"f","bytes":7,"full":true,"height":3,"hasPending":false,"encrypted":true,\
+    "texts":1,"keys":1,\
     "lostTexts":0,"lostKeys":0,"missingSpaceCount":0,"missingSpaces":[],"missingReason":null}
     """
 
   @Test func `a member is removed only if its role is null`() throws {
     let current = try MemberView(from: decoder(Self.member))
-    #expect(current.role == .edge && !current.isRemoved && current.name == nil)
+    #expect(current.role == .edge && !current.isRemoved && current.name == "n")
     #expect(
       try MemberView(from: decoder(Self.member.replacing("\"edge\"", with: "null"))).isRemoved)
     let roleless = Self.member.replacing(#""role":"edge","#, with: "")
@@ -102,14 +102,10 @@ private func defect<View: ResponseDecodable>(_: View.Type, in text: String) thro
       try defect(BackupView.self, in: silent) == "the response to GET /x lacks missingSpaceCount")
   }
 
-  @Test func `responses of earlier releases are accepted`() throws {
-    let backup = try BackupView(from: decoder(#"{"file":null,"height":3}"#))
-    #expect(backup.archive == nil && backup.memories == nil && backup.isComplete)
-    let status = try AdminStatusView(from: decoder(#"{"node":"aa","troubles":[]}"#))
-    #expect(status.swarms == nil && status.members == nil && status.change == nil)
+  @Test func `a host that has not reported is not ready`() throws {
     let health = try SwarmHealthView(
       from: decoder(#"{"status":"healthy","reasons":[],"hosts":[{"node":"a","state":"active"}]}"#))
-    #expect(health.protection == nil && !health.areHostsReady)
+    #expect(!health.areHostsReady)
   }
 
   @Test func `a server that is no node has no status, and a node's must be complete`() throws {

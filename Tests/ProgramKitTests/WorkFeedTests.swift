@@ -54,19 +54,14 @@ struct WorkFeedTests {
     #expect(try Self.drain(node).map(\.task) == ["own", "other"])
   }
 
-  @Test func `a node without the list is polled for questions and debates`() throws {
+  @Test func `polling finds debates too`() throws {
+    let ids = (1...250).map { "q\($0)" }
     let node = try FakeServer { request in
-      if request.path.contains("/work?") { return (404, "{}") }
-      if request.parameter("statementVersion") != nil {
-        return (422, #"{"detail": "query.statementVersion: is not a known parameter"}"#)
-      }
-      return FakeWork.response(to: request, [])
-        ?? Self.questions([request.parameter("phase") == "OPEN" ? "open" : "debated"])
+      FakeWork.response(to: request, ids.map { FakeWork.Item($0) })
+        ?? Self.questions(request.parameter("phase") == "OPEN" ? ids : ["debated"])
     }
     defer { node.stop() }
-    let items = try Self.drain(node)
-    #expect(items.map(\.task) == ["debated/1", "open"])
-    #expect(items.filter { $0.round > 0 }.map(\.awaitsVote) == [false])
+    #expect(try Self.drain(node, atOnce: 100).map(\.task).contains("debated/1"))
   }
 
   @Test func `a process names its lock in requests, and releases it when it stops`() throws {

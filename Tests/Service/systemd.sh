@@ -2,7 +2,7 @@
 # Tries a package as services of a real systemd: makes a Debian 12 of its own, installs the package
 # there, boots it as a container and runs inside.sh in it.
 #
-#   Tests/Service/systemd.sh PACKAGE      such as .build/deb/swarmoracle_0.10.0_amd64.deb
+#   Tests/Service/systemd.sh PACKAGE      such as .build/deb/swarmoracle_0.11.0_amd64.deb
 #
 # Needs root, a mirror of Debian, and mmdebstrap and systemd-container, which it installs. The host
 # need not have booted with systemd. Ends with status 0 only if every step did what it should.

@@ -37,9 +37,6 @@ final class DemoNodes: Sendable {
     try cluster.value.waitUntilReady(numbers)
   }
 
-  /// Waits until the nodes' newest supported protocol version is active.
-  func waitForProtocolVersion() { cluster.value.waitForProtocolVersion() }
-
   /// Kills a node with SIGKILL.
   func kill(_ index: Int) throws {
     guard try cluster.value.kill(index + 1) else {

@@ -16,7 +16,6 @@ struct DemoRun: Sendable {
   func run() throws -> DemoReport {
     progress.report("starting \(DemoSettings.nodeCount) nodes …")
     try nodes.start(0..<DemoSettings.nodeCount)
-    nodes.waitForProtocolVersion()
     for node in nodes.nodes { progress.report("  \(node.name)  \(node.api)  pid \(node.pid)") }
     let participants = try DemoParticipants(
       panel: panel, endpoints: nodes.endpoints, operatorToken: try nodes.operatorToken(),

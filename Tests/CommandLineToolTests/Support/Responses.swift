@@ -1,5 +1,6 @@
 import JSONText
 import ProgramKit
+import Records
 
 /// Responses of a healthy node, with the fields that the command line reads.
 enum Responses {
@@ -9,7 +10,8 @@ enum Responses {
     replacing(
       changes,
       in: [
-        "node": .string(id), "role": "voter", "transportAddress": "", "apiAddress": "",
+        "node": .string(id), "name": .string(String(id.prefix(8))), "role": "voter",
+        "transportAddress": "", "apiAddress": "",
         "reachable": .bool(true), "state": "alive", "votes": .bool(true), "leader": .bool(false),
       ])
   }
@@ -20,18 +22,43 @@ enum Responses {
     replacing(
       changes,
       in: [
-        "node": .string(id), "cluster": "cafe0123456789", "version": "0.9.0",
+        "node": .string(id), "name": .string(id), "cluster": "cafe0123456789", "version": "0.10.0",
         "now": "2030-01-01T00:00:00.000Z", "clockOffsetMilliseconds": .integer(0),
         "frontier": [:], "syncedFrontier": [:], "operations": .integer(0),
-        "lanesRoot": "0123456789", "rowsDigest": "ab", "peers": [], "notReady": [], "warnings": [],
+        "lanesRoot": "0123456789", "rowsDigest": "ab", "peers": [], "troubles": [],
+        "protection": [],
       ])
   }
 
   static func peer(_ id: String, isConnected: Bool) -> JSONValue {
     [
       "node": .string(id), "address": "", "connected": .bool(isConnected),
-      "behindBundles": .integer(0),
+      "behindBundles": .integer(0), "roundTripMicroseconds": .null,
     ]
+  }
+
+  /// Returns a node's entry in the field `view` of `control`.
+  static func liveness(_ id: String, _ changes: Fields = [:]) -> JSONValue {
+    replacing(
+      changes,
+      in: [
+        "node": .string(id), "state": "alive", "role": "voter", "region": "",
+        "rules": .number(ProtocolVersion.latest),
+      ])
+  }
+
+  static func control(_ changes: Fields = [:]) -> JSONValue {
+    replacing(
+      changes,
+      in: [
+        "role": "leader", "term": .integer(1), "leader": .null, "commit": .integer(0),
+        "applied": .integer(0), "coordination": "led", "members": [], "view": [],
+        "rules": rules(active: ProtocolVersion.latest),
+      ])
+  }
+
+  static func rules(active: UInt16) -> JSONValue {
+    ["inForce": .number(active), "known": .number(ProtocolVersion.latest)]
   }
 
   static func validators(_ ids: String...) -> JSONValue {

@@ -292,9 +292,6 @@ enum AgentCommands {
         "phase", "WORD",
         choices: ["OPEN", "OPENING", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED"],
         "only questions that are OPEN, OPENING, DEBATING, CONSENSUS, CLOSED or VERIFIED"),
-      .value(
-        "status", "WORD", choices: ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"],
-        "deprecated: use --phase"),
       .value("limit", "N", "list at most N entries (default: 20)"),
     ], positionalMax: 1,
     examples: [

@@ -39,15 +39,13 @@ enum AgentList {
       let names = kinds.map(\.name)
       throw UsageError("unknown list '\(name)'" + Suggestion.text(for: name, among: names))
     }
-    let filters = try ["phase", "status"].compactMap { option in
-      try arguments.value(option).map { choice in
-        guard name == "questions" else { throw UsageError("--\(option) applies only to questions") }
-        return "\(option)=\(choice)"
-      }
+    guard name == "questions" || !arguments.has("phase") else {
+      throw UsageError("--phase applies only to questions")
     }
+    let query = arguments.value("phase").map { "?phase=\($0)" } ?? ""
     let limit = try arguments.integer("limit", in: 1...100_000, default: 20)
     let client = try APIOptions.reader(arguments)
-    let entries = try entries(kind, filters: filters, limit: limit, client)
+    let entries = try entries(kind, query: query, limit: limit, client)
     if arguments.wantsJSON {
       console.write(.object([JSONMember(key: kind.field, value: .array(entries))]))
       return ExitStatus.success
@@ -73,11 +71,10 @@ enum AgentList {
   }
 
   private static func entries(
-    _ kind: Kind, filters: [String], limit: Int, _ client: APIClient
+    _ kind: Kind, query: String, limit: Int, _ client: APIClient
   ) throws -> [JSONValue] {
     var entries: [JSONValue] = []
-    let filter = filters.isEmpty ? "" : "?" + filters.joined(separator: "&")
-    try client.forEachPage(of: kind.field, at: kind.path + filter) { page in
+    try client.forEachPage(of: kind.field, at: kind.path + query) { page in
       entries += page
       return entries.count < limit
     }

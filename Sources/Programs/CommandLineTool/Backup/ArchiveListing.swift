@@ -85,7 +85,7 @@ struct ArchiveListing {
       lines.append("\(usableSet.chain[0].path) \(phrase) height \(usableSet.height)")
       if usableSet.chain.allSatisfy({ $0.inventory == nil }) {
         lines.append(
-          "no memory content or space keys: not encrypted, or created before version 0.8.0")
+          "no memory content or space keys: not encrypted, or in a format without them")
       }
     }
     let table = entries.isEmpty ? "" : ArchiveListing.fields.table(of: entries).text(console)

@@ -47,7 +47,7 @@ extension ArchiveSet {
   func securityWarnings(
     keeping kept: NodeSecurity, _ state: ControlState, remedy: (NodeSecurity) -> String
   ) -> [String] {
-    // Before release 0.10, only the access policy shows that a cluster was planned with --secure.
+    // If the header does not record the protections, only the access policy hints at --secure.
     let wasSecure = state.accessPolicy?.isClosed ?? false
     var dropped = (security ?? (wasSecure ? [.tls, .encryptionAtRest] : [])).subtracting(kept)
     if state.settings.isOn(.registration), state.settings.isOn(.reads) {

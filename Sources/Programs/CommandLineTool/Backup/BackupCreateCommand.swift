@@ -155,14 +155,14 @@ enum BackupCreateCommand {
   private static func text(_ backup: BackupView) -> String {
     let height = backup.height
     guard let archive = backup.archive else {
-      let hasArchives = height != 0 || backup.memories?.isEncrypted != nil
+      let hasArchives = height != 0 || backup.memories.isEncrypted != nil
       return hasArchives
         ? "nothing new: the backups already contain all final blocks, up to height \(height)"
         : "nothing to back up: no block is final yet"
     }
     let kind = archive.isFull ? "full" : "incremental"
     var text = "\(archive.path): \(kind), up to height \(height), \(archive.bytes) bytes"
-    if let texts = backup.memories?.texts, let keys = backup.memories?.keys {
+    if let texts = backup.memories.texts, let keys = backup.memories.keys {
       text += ", \(texts) memories, \(keys) space keys"
     }
     if backup.hasPending { text += ", and writes that are not final" }
@@ -171,9 +171,7 @@ enum BackupCreateCommand {
 
   /// Returns warnings about data that the backup omits.
   private static func warnings(_ backup: BackupView) -> [String] {
-    guard let memories = backup.memories else {
-      return ["the node runs a version before 0.8.0, whose backups contain no memory content"]
-    }
+    let memories = backup.memories
     if let isEncrypted = memories.isEncrypted, !isEncrypted {
       return [
         "this backup is not encrypted, so it omits the content of all memories and the keys "

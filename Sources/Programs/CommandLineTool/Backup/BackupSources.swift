@@ -45,9 +45,7 @@ struct BackupSources {
   private static func query(_ path: String) throws -> (known: [String], hosted: [String]) {
     var backoff = Backoff(milliseconds: 10_000)
     while true {
-      guard let swarms = try AdminRequests.status(of: path).swarms else {
-        throw WorkFailure("--all needs version 0.9.0; restart the node in \(path)")
-      }
+      let swarms = try AdminRequests.status(of: path).swarms
       // A node is ready before its other swarms are open.
       guard swarms.isOpening, backoff.wait() else { return (swarms.known, swarms.hosted) }
     }

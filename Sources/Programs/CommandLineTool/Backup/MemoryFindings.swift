@@ -28,7 +28,7 @@ struct MemoryFindings {
         ? "\(report.missing) memories have no readable content in the backup, in these "
           + "spaces: \(names)"
         : "the content of \(report.missing) memories is not in this backup: it is not "
-          + "encrypted, or was created before version 0.8.0")
+          + "encrypted, or its format holds no memories")
   }
 
   /// Lists the first spaces, and counts the rest.

@@ -32,9 +32,8 @@ extension ClusterReport {
       let log = Files.resolve(LocalCluster.logName, in: entry.node.dir)
       return ["is running but does not respond; see the end of \(log)"]
     }
-    // Older versions do not name their conditions.
-    guard let conditions = status.conditions else { return status.conditionTexts }
-    return conditions.filter { $0.name != ClusterReport.oldMembers || upgradeBlocker == nil }
+    return status.conditions
+      .filter { $0.name != ClusterReport.oldMembers || upgradeBlocker == nil }
       .map(\.text)
   }
 }

@@ -15,7 +15,7 @@ extension ClusterReport {
         let id = member.node.id
         let entries = views.flatMap(\.states).filter { $0.id == id }
         // A node knows the region only of the peers that it has heard of since its start.
-        let region = entries.compactMap(\.region).first { !$0.isEmpty } ?? ""
+        let region = entries.map(\.region).first { !$0.isEmpty } ?? ""
         let otherRole: MemberView.Role = entries.first?.role == .edge ? .edge : .learner
         var node = ClusterLayout.Node(
           name: member.name, region: ScreenText.sanitized(region),

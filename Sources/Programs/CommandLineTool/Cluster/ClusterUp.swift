@@ -93,7 +93,6 @@ struct ClusterUp {
         // Nodes started by an interrupted command may not be ready yet.
         if lock.wasInterrupted { started += running }
         let areReady = try waitUntilReady(started, startFailures, cluster)
-        cluster.waitForProtocolVersion()
         if areReady { try cluster.waitUntilCaughtUp() }
         return (cluster, areReady)
       } catch {

@@ -119,7 +119,7 @@ struct NodeDoctor {
         "process", "running (pid \(process))",
         ["no response at \(settings.apiURL): wait, or see the end of \(log)"])
     }
-    let conditions = status.conditions?.map(\.text) ?? []
+    let conditions = status.conditions.map(\.text)
     return CheckResult("process", "running (pid \(process)) and responding", conditions)
   }
 
@@ -158,7 +158,7 @@ struct NodeDoctor {
     return JoinProgress.refusal(in: directory) ?? JoinProgress.obstacle(in: directory)
   }
 
-  /// The advice is no finding, so that a cluster of an earlier release still passes.
+  /// The advice is no finding, since a cluster of several operators has no operator key.
   private func access(_ node: NodeConfiguration) -> CheckResult {
     let remedy =
       node.operatorKey == nil

@@ -7,7 +7,6 @@ struct PeerProbe: Sendable {
   /// The maximum number of members queried.
   private static let peersMax = 16
 
-  /// Its configured name, or else its address.
   let name: String
   let version: String
   /// The offset of its clock from this host's.
@@ -21,7 +20,7 @@ struct PeerProbe: Sendable {
       let status = try StatusView(ifFromNode: response), status.id != node,
       let now = CalendarTime.milliseconds(status.now)
     else { return nil }
-    name = status.name ?? address
+    name = status.name
     version = status.version
     let middle = (start + SystemClock.wallMilliseconds) / 2
     aheadMilliseconds = Int64(clamping: now) - Int64(clamping: middle)

@@ -24,7 +24,7 @@ enum EraseCommands {
       console.write(reply)
     } else {
       console.line("erased question \(id)")
-      console.line(outlook(reply))
+      console.line(try outlook(reply))
     }
     return ExitStatus.success
   }
@@ -55,7 +55,7 @@ enum EraseCommands {
       console.write(.object([JSONMember(key: "id", value: .string("\(id)"))] + counts + report))
     } else {
       console.line("erased agent \(id); memories: \(sum("memories")), texts: \(sum("texts"))")
-      console.line(outlook(replies.last ?? [:]))
+      console.line(try outlook(replies.last ?? [:]))
     }
     guard sum("open") == 0 else {
       throw WorkFailure(
@@ -67,13 +67,11 @@ enum EraseCommands {
   private static let reportFields = ["sinksOnly", "filesCleanBy"]
 
   /// Says what happens to the copies that remain.
-  private static func outlook(_ reply: JSONValue) -> String {
+  private static func outlook(_ reply: JSONValue) throws -> String {
     if reply["sinksOnly"]?.bool ?? false {
       return "this restored swarm does not have that ID; the sinks erase what they have of it"
     }
-    guard let time = reply["filesCleanBy"]?.string else {
-      return "this node is too old to remove the texts from its history and snapshots"
-    }
+    let time: String = try ResponseDecoder(reply, to: "the erasure").field("filesCleanBy")
     return "the texts leave the node's files and new backups by \(time),"
       + " unless an absent member holds the history"
   }

@@ -73,16 +73,10 @@ enum MemoryCommands {
       "query": .string(try arguments.argument(0, "WORDS")),
       "limit": .number(try arguments.integer("limit", in: 1...50, default: 8)),
       "spaces": .strings([arguments.value("space") ?? "own"]),
-      "minimumScore": minimum == "0" ? .null : score,
+      "minimumScore": score,
     ]
     let client = try APIOptions.authorized(arguments)
-    // Nodes before 0.8 do not know minimumScore, and report an unreachable space with 200.
-    let response = try client.post(
-      "/v1/memories/recall", body.withoutNulls)
-    if let unreachable = response["unreachable"]?.array, !unreachable.isEmpty {
-      console.error("no replica of the space responds, so nothing was searched")
-      return ExitStatus.failure
-    }
+    let response = try client.post("/v1/memories/recall", body)
     if let missing = response["missing"]?.integer, missing > 0 {
       console.error("\(missing) memories were not searched: their content is in transit or lost")
     }

@@ -27,12 +27,7 @@ struct MemoryExport {
     var missing: (count: Int, last: String?) = (0, nil)
     var query: String? = ""
     while let cursor = query {
-      let page: JSONValue
-      do {
-        page = try client.withRetries { try client.get(path + cursor) }
-      } catch let refusal as APIRefusal where refusal.isUnknownRoute && cursor.isEmpty {
-        return try printList(of: space)
-      }
+      let page = try client.withRetries { try client.get(path + cursor) }
       for memory in page["memories"]?.array ?? [] { add(memory) }
       for id in page["missing"]?.array ?? [] where id.string != missing.last {
         missing = (missing.count + 1, id.string)
@@ -69,32 +64,8 @@ struct MemoryExport {
     if names.contains("uses"), !names.contains("useLog") {
       line.append(JSONMember(key: "useLog", value: .array([])))
     }
-    if !line.isEmpty { write(.object(line)) }
+    if !line.isEmpty { console.line(JSONValue.object(line).compactText) }
     (line, lineByteCount) = ([], 0)
-  }
-
-  private func write(_ memory: JSONValue) {
-    console.line(String(decoding: memory.compact, as: UTF8.self))
-  }
-
-  /// Prints the plain list of memories, for a node without the export endpoint.
-  private func printList(of space: String) throws {
-    console.error(
-      "the node runs a version before 0.8.0: history, links and observations are not exported")
-    try client.forEachPage(of: "memories", at: "/v1/memories?space=\(space)") { memories in
-      memories.forEach(write)
-      try console.checkWritten()
-      return true
-    }
-  }
-}
-
-extension APIRefusal {
-  /// Whether the endpoint itself is unknown to the node, as opposed to the requested resource.
-  var isUnknownRoute: Bool {
-    // Older nodes use the second wording.
-    let messages = ["is not an endpoint of this API", "is no path of this interface"]
-    return status == 404 && messages.contains { detail.contains($0) }
   }
 }
 

@@ -152,7 +152,6 @@ final class MemoryImport {
 
   private static func reason(_ error: any Error, in list: ImportRecord.List) -> String {
     guard let refusal = error as? APIRefusal else { return "\(error)" }
-    if refusal.isUnknownRoute { return "the node runs a version before 0.8.0; use an upgraded one" }
     guard refusal.kind == "invalid" else { return "\(refusal)" }
     // The index within the request is meaningless to the user, who sees only the file.
     let name = list == .memories ? "" : "\(list.rawValue): "

@@ -119,14 +119,15 @@ struct HealthEndpoint {
     } catch {
       return (false, ": \(error)")
     }
-    return (true, details(response, warning: warning))
+    // The liveness check lists no conditions.
+    return (true, state == "ready" ? details(response, warning: warning) : "")
   }
 
   /// Returns what follows "ready". Scripts take its absence to mean that the node has caught up.
   private static func details(_ response: ResponseDecoder, warning: (String) -> Void) -> String {
     let conditions: [ConditionView]
     do {
-      conditions = try ConditionView.all(in: response) ?? []
+      conditions = try ConditionView.all(in: response)
     } catch {
       return ", but \(error)"
     }

@@ -19,8 +19,6 @@ enum SettingsCommand {
       token, and keys is shared or owned. Pass the operator token with --token-file; it
       is operator.token in the node or cluster directory. failureTolerance is the number
       of node failures for which invited nodes become voters and validators.
-      matching is strict or lenient: whether a consensus may rest on a guess about what
-      an answer means.
       """,
     options: [
       APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,

@@ -33,12 +33,7 @@ struct PanelAccuracy {
       for consultation in page.prefix(limit - report.panel.questions) { report.add(consultation) }
       return report.panel.questions < limit
     }
-    var records: [TrackRecordReport] = []
-    do {
-      records = try TrackRecordReport.all(of: home.name, client)
-    } catch let refusal as APIRefusal where refusal.status == 404 {
-      // Nodes of earlier releases keep none.
-    }
+    let records = try TrackRecordReport.all(of: home.name, client)
     let shown = records.prefix(1) + records.dropFirst().filter { $0.truthCount > 0 }
     console.write(
       arguments, report.json.merging(["record": records.first?.json]),

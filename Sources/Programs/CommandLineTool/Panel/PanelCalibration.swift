@@ -95,7 +95,7 @@ struct PanelCalibration: Sendable {
     let done = progress.value
     let kinds = Set(questions.map(\.kind))
     let records = try TrackRecordReport.all(of: home.name, home.client(arguments)).filter {
-      $0.kind.map(kinds.contains) ?? true
+      kinds.contains($0.kind)
     }
     let left = questions.count - done.learned - done.resumed
     console.write(

@@ -245,12 +245,7 @@ struct PanelUp {
     if body["graceSeconds"] == nil, hasDefaultGrace ?? true {
       extended = extended.merging(["graceSeconds": .integer(Self.defaultGrace(of: body))])
     }
-    do { _ = try owner.client.send("PUT", path, extended, key: APIClient.freshKey()) } catch let
-      refusal as APIRefusal where refusal.status == 422 || refusal.kind == "not-ready"
-    {
-      // Until all nodes are upgraded, the panel does without the settings that nobody asked for.
-      _ = try owner.client.send("PUT", path, body, key: APIClient.freshKey())
-    }
+    _ = try owner.client.send("PUT", path, extended, key: APIClient.freshKey())
   }
 
   /// For an adaptive panel it must also exceed the usual latency, or everyone would be asked.

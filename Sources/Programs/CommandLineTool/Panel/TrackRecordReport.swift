@@ -16,19 +16,25 @@ struct TrackRecordReport {
   /// The response of the node.
   let json: JSONValue
 
-  /// The kind of request for which it vouches; `nil` at a node of release 0.9.
-  var kind: RequestKind? { RequestKind.allCases.first { $0.name == json["kind"]?.string } }
+  /// The kind of request for which it vouches.
+  let kind: RequestKind
+
+  init(json: JSONValue) throws {
+    self.json = json
+    let name: ResponseDecoder =
+      try ResponseDecoder(json, to: "the request for a track record").field("kind")
+    kind = try name.require(RequestKind.allCases.first { $0.name == name.json.string }, "a kind")
+  }
 
   var truthCount: Int { Int(json["truths"]?.integer ?? 0) }
 
   /// Returns a panel's track record for each kind of request, the one with the most truths first.
   static func all(of panel: String, _ client: APIClient) throws -> [TrackRecordReport] {
     let path = "/v1/panels/\(panel)/record"
-    let first = TrackRecordReport(json: try client.get(path))
-    guard let known = first.kind else { return [first] }
+    let first = try TrackRecordReport(json: client.get(path))
     return try [first]
-      + RequestKind.allCases.filter { $0 != known }.map {
-        TrackRecordReport(json: try client.get("\(path)?kind=\($0.name)"))
+      + RequestKind.allCases.filter { $0 != first.kind }.map {
+        try TrackRecordReport(json: client.get("\(path)?kind=\($0.name)"))
       }
   }
 
@@ -63,7 +69,7 @@ struct TrackRecordReport {
     return
       "track record: \(truths) truth\(truths == 1 ? "" : "s")"
       + " for which everyone was asked\(missing)\n"
-      + (kind.map { "it vouches for requests of the kind \($0.name)\n" } ?? "")
+      + "it vouches for requests of the kind \(kind.name)\n"
       + tables.map { key, title, columns in
         let name = ReportField<JSONValue>("name", title, .left) {
           .text(ScreenText.sanitized($0["name"]?.string ?? ""))

@@ -28,7 +28,8 @@ enum PlanCommand {
     details: """
       Creates one directory per HOST (node-1, node-2, ...), each with its own key and the
       same genesis document and operator token, and prints how to deploy them. It starts
-      nothing. Start the nodes in any order; the cluster forms once a majority is running.
+      nothing. Start the nodes in any order. The cluster accepts writes once a majority is
+      running, and finalizes them with more than two thirds of its validators.
       HOST is an address or a name, optionally with the peer port. Names are resolved now,
       and again whenever addresses change. The plan directory also contains cluster.json
       and operator.token, for operating the cluster from this host.

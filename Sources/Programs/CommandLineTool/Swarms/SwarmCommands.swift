@@ -133,12 +133,7 @@ enum SwarmCommands {
         "the last host cannot be removed; terminate the swarm, and restore or recover it")
     }
     for suffix in suffixes {
-      do { _ = try client.send("DELETE", path + suffix, key: APIClient.freshKey()) } catch let
-        refusal as APIRefusal where refusal.status == 409
-      {
-        // Before protocol version 8 they go one by one, which reports any other conflict.
-        return
-      }
+      _ = try client.send("DELETE", path + suffix, key: APIClient.freshKey())
     }
   }
 

@@ -208,7 +208,7 @@ struct SwarmInstaller {
   }
 }
 
-/// The response to the admin command `restore`. Releases before 0.9 lack both fields.
+/// The response to the admin command `restore`.
 private struct RestoreReply: ResponseDecodable {
   /// Whether an earlier run had already created the swarm.
   let wasResumed: Bool
@@ -216,8 +216,8 @@ private struct RestoreReply: ResponseDecodable {
   let missing: [String]
 
   init(from decoder: ResponseDecoder) throws(MalformedResponse) {
-    wasResumed = try decoder.field(ifPresent: "resumed") ?? false
-    missing = try decoder.field(ifPresent: "missing") ?? []
+    wasResumed = try decoder.field("resumed")
+    missing = try decoder.field("missing")
   }
 }
 

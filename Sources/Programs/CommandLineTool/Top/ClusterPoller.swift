@@ -39,7 +39,7 @@ package struct NodeSample: Sendable {
 
   /// Whether the node knows that it was removed from its cluster.
   fileprivate func isRemoved() throws -> Bool {
-    try ConditionView.all(in: decoder)?.contains(where: \.isRemoval) ?? false
+    try ConditionView.all(in: decoder).contains(where: \.isRemoval)
   }
 }
 

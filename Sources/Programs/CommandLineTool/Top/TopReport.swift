@@ -26,19 +26,13 @@ package struct TopReport {
       let state = ScreenText.sanitized(member.state)
       let followerRole = member.votes ? "voter" : "learner"
       return TopMember(
-        node: node, name: TopReport.name(of: member), address: member.apiAddress,
+        node: node, name: ScreenText.sanitized(member.name), address: member.apiAddress,
         state: state == "alive" && !member.isReachable ? "cut off" : state,
         role: member.isLeader ? "leader" : followerRole,
         lag: TopReport.lag(node, latest), sample: sample,
         progress: progress.first { $0.latest.node == node })
     }
     .sorted { NodeNames.precedes($0.name, $1.name) }
-  }
-
-  private static func name(of member: MemberView) -> String {
-    // Older nodes report no names.
-    let name = member.name ?? member.apiAddress.split(separator: "/").last.map(String.init)
-    return ScreenText.sanitized(name ?? String(member.id.prefix(8)))
   }
 
   /// Returns a node's lag as reported by the observer, or the observer's lag as reported by the

@@ -69,7 +69,7 @@ package final class PanelMember: RunnableAgent {
     let client = nodes.client(timeoutMilliseconds: 3_000) { [isStopped] in isStopped.value }
     client.preference.prefersQuorum = false
     repeat {
-      // `poll` reports an outage. Nodes of earlier releases reject the parameters.
+      // `poll` reports an outage.
       if let list = try? client.get("/v1/panels/\(panel)/tasks?\(load)") {
         queue.reconcile(with: list)
       }

@@ -123,20 +123,23 @@ struct TaskWorker {
     {
       return
     }
-    let pass: JSONValue = ["pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000))]
     let delay = max(
       settings.breaker.pausedMilliseconds(at: SystemClock.milliseconds),
       fault == Self.overloaded ? queue.latencyMilliseconds : 0)
-    let typed = pass.merging([
-      "cause": .string(fault.passCause.rawValue), "content": .text(content),
-      "code": .text(fault.passCause == .invalid ? session.errorCode : nil),
+    let pass = JSONValue.present([
+      "pass": kind, "reasoning": .string(ReplyText.prefix("\(fault)", 1_000)),
+      "cause": .string(fault.passCause.rawValue),
       "retryAfterSeconds": .number(
         fault.passCause.isTemporary ? min(delay / 1_000 + 1, 3_600) : nil),
     ])
-    do { try submit(typed, job, session) } catch let refusal as APIRefusal
-      where refusal.status == 422
+    let detailed = pass.merging([
+      "content": .text(content),
+      "code": .text(fault.passCause == .invalid ? session.errorCode : nil),
+    ])
+    do { try submit(detailed, job, session) } catch let refusal as APIRefusal
+      where refusal.status == 422 && detailed != pass
     {
-      // Nodes of earlier releases reject these fields.
+      // The provider's text can exceed the node's limits, and the step must not wait for it.
       try submit(pass, job, session)
     }
   }

@@ -57,7 +57,7 @@ package struct PanelSetting: Sendable {
         "derive", .choice,
         .value(
           "derive", "STATE", choices: ["on", "off"],
-          "a second call for each reply's short answer (a new panel's default: on)")),
+          "a second call for each reply's short answer (default: on)")),
       Self(
         "compare", .pointers,
         .value(

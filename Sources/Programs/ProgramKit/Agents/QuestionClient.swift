@@ -88,7 +88,6 @@ package final class QuestionClient {
   /// Votes for the agent's own latest answer, which is its last word in a debate round. Throws like
   /// `submit`. A rejection needs no report: the round has ended, or does not wait for this agent.
   package func endRound(_ item: WorkItem) throws {
-    guard item.awaitsVote else { return }
     let vote: JSONValue = ["answerOf": .string(item.agent), "round": .integer(item.round)]
     do {
       _ = try submit(vote, to: item.questionID, list: "votes")

@@ -9,19 +9,14 @@ package struct WorkItem: Sendable {
   package let question: JSONValue
   /// The debate round; 0 for the answer.
   package let round: Int64
-  /// Whether the round may wait for the agent's vote. At a node of release 0.9 it never does.
-  package let awaitsVote: Bool
 
   /// The name by which a process knows the item, whichever list it came from.
   package var task: String { round == 0 ? questionID : "\(questionID)/\(round)" }
 
-  init(_ question: ResponseDecoder, round: Int64, agent: String, awaitsVote: Bool = true)
-    throws(MalformedResponse)
-  {
+  init(_ question: ResponseDecoder, round: Int64, agent: String) throws(MalformedResponse) {
     self.agent = agent
     questionID = try question.field("id")
     self.question = question.json
     self.round = round
-    self.awaitsVote = awaitsVote
   }
 }

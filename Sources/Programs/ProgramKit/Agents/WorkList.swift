@@ -3,8 +3,8 @@ internal import Platform
 
 /// A reader of an agent's work that returns each item once.
 ///
-/// It reads `GET /v1/agents/me/work`. It polls the list of questions instead if the node is of
-/// release 0.9, or if more items are unfinished than a request can leave out.
+/// It reads `GET /v1/agents/me/work`. It polls the list of questions instead if more items are
+/// unfinished than a request can leave out.
 struct WorkList {
   /// The agent that a token belongs to.
   struct Identity: ResponseDecodable {
@@ -38,7 +38,6 @@ struct WorkList {
   private var exceptions: [String: Exception] = [:]
   /// The time until which the node's list is not used.
   private var pollsUntil = Int.min
-  private var nodeHasList = true
   /// The items of the last poll that have not been returned.
   private var polled: [WorkItem] = []
   private var nextPoll = Int.min
@@ -69,13 +68,8 @@ struct WorkList {
     let wait = waits ? Self.waitMillisecondsMax : 0
     // In case the node responds without waiting.
     nextRequest = min(nextPoll, now + wait)
-    do {
-      items = try listed(limit: limit, for: agent, worker: worker, waitMilliseconds: wait)
-      nodeHasList = true
-    } catch let refusal as APIRefusal where refusal.status == 404 {
-      nodeHasList = false
-    }
-    guard items.isEmpty, !nodeHasList || exceptions.count > Self.exceptionsMax else { return items }
+    items = try listed(limit: limit, for: agent, worker: worker, waitMilliseconds: wait)
+    guard items.isEmpty, exceptions.count > Self.exceptionsMax else { return items }
     pollsUntil = SystemClock.milliseconds + Self.exceptionMilliseconds
     try poll(for: agent)
     return takePolled(limit: limit)
@@ -120,8 +114,7 @@ struct WorkList {
     let now = SystemClock.milliseconds
     if now < pollsUntil {
       polled = try questions("phase=DEBATING") { question in
-        try WorkItem(
-          question, round: question.field("round"), agent: agent.id, awaitsVote: nodeHasList)
+        try WorkItem(question, round: question.field("round"), agent: agent.id)
       }
       polled += try questions("phase=OPEN&unansweredBy=me") {
         try WorkItem($0, round: 0, agent: agent.id)

@@ -2,9 +2,9 @@
 package enum ThisProgram {
   /// The executable's name in help texts.
   package static let name = "swarmoracle"
-  package static let version = "0.10.0"
+  package static let version = "0.11.0"
   /// The release date, for the manual page.
-  package static let date = "2026-12-21"
+  package static let date = "2027-01-09"
 
   /// The warning that a quick build shows wherever it could be taken for the release build.
   package static var quickBuildWarning: String? {

@@ -70,12 +70,10 @@ package struct APICredentials: Sendable {
     _ endpoints: [String], retryPolicy: RetryPolicy = .once, positions: PositionFiles? = nil,
     isCancelled: (@Sendable () -> Bool)? = nil
   ) -> APIClient {
-    let client = APIClient(
+    APIClient(
       endpoints: endpoints, token: token(for: endpoints), retryPolicy: retryPolicy,
       positions: positions, authorityFile: authorityFile,
       abortsInFlight: isCancelled != nil, isCancelled: isCancelled ?? { false })
-    client.listsAllQuestions = true
-    return client
   }
 
   /// Makes a client that polls one node.

@@ -5,6 +5,9 @@ internal import JSONText
 internal import Platform
 
 extension LocalCluster {
+  /// The time to wait for ready nodes to catch up with their peers.
+  private static let catchUpMilliseconds = 5_000
+
   /// Starts the nodes that are not running, and returns their numbers. Each process is recorded
   /// immediately, so that none is lost if this command is interrupted.
   ///
@@ -63,15 +66,14 @@ extension LocalCluster {
 
   /// Waits briefly until the health conditions of the running nodes show that they have caught up.
   package func waitUntilCaughtUp() throws {
-    var backoff = Backoff(milliseconds: LocalCluster.activationMilliseconds)
+    var backoff = Backoff(milliseconds: LocalCluster.catchUpMilliseconds)
     repeat {
       var names: [String] = []
       for node in file.nodes where running.contains(node.index) {
         // Do not wait for an unresponsive node.
-        guard let response = try? credentials.client(polling: node.api).read("/ready"),
-          let conditions = try ConditionView.all(in: response)
+        guard let response = try? credentials.client(polling: node.api).read("/ready")
         else { continue }
-        names += conditions.map(\.name)
+        names += try ConditionView.all(in: response).map(\.name)
       }
       guard names.contains("catching-up") || names.contains("memories-behind") else { return }
     } while backoff.wait()

@@ -6,29 +6,28 @@ package struct NodeNames: Sendable {
   /// A node's id, with the name that is reported for it.
   package struct Entry: ResponseDecodable, Sendable {
     let id: String
-    let name: String?
+    let name: String
 
-    package init(id: String, name: String?) {
+    package init(id: String, name: String) {
       self.id = id
       self.name = name
     }
 
     package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       id = try decoder.field("node")
-      name = try decoder.field(ifPresent: "name")
+      name = try decoder.field("name")
     }
   }
 
   private var names: [String: String] = [:]
 
-  /// Missing names come from the local cluster's configuration: older nodes report no names, and no
-  /// node knows the name of a peer that it has never reached.
+  /// Missing names come from the local cluster's configuration: no node knows the name of a peer
+  /// that it has never reached.
   package init(_ entries: [Entry] = [], local: [ClusterFile.Node] = []) {
     for node in local { names[node.id] = node.name }
     for entry in entries {
       let shortID = String(entry.id.prefix(8))
-      let reportedName = entry.name == shortID ? nil : entry.name
-      names[entry.id] = reportedName ?? names[entry.id] ?? shortID
+      names[entry.id] = entry.name == shortID ? names[entry.id] ?? shortID : entry.name
     }
   }
 

@@ -1,6 +1,6 @@
 package import JSONText
 
-/// A node's response to the admin command `status`. Releases before 0.9 lack all of these fields.
+/// A node's response to the admin command `status`.
 package struct AdminStatusView: ResponseDecodable, Sendable {
   /// The swarms other than `main`.
   package struct Swarms: Sendable {
@@ -32,19 +32,16 @@ package struct AdminStatusView: ResponseDecodable, Sendable {
     }
   }
 
-  package let swarms: Swarms?
-  package let members: [NodeNames.Entry]?
-  /// Also `nil` if the node knows of no such change.
+  package let swarms: Swarms
+  package let members: [NodeNames.Entry]
+  /// `nil` if the node knows of no such change.
   package let change: OwnChange?
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
-    if let known: [String] = try decoder.field(ifPresent: "swarms") {
-      swarms = Swarms(
-        known: known, hosted: try decoder.field("hosted"), isOpening: try decoder.field("opening"))
-    } else {
-      swarms = nil
-    }
-    members = try decoder.field(ifPresent: "members")
-    change = try decoder.field(ifPresent: "change")
+    swarms = Swarms(
+      known: try decoder.field("swarms"), hosted: try decoder.field("hosted"),
+      isOpening: try decoder.field("opening"))
+    members = try decoder.field("members")
+    change = try decoder.field("change")
   }
 }

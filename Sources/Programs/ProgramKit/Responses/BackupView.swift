@@ -40,16 +40,15 @@ package struct BackupView: ResponseDecodable, Sendable {
 
   /// The response, for output.
   package let json: JSONValue
-  /// The name of the node that made the backup; `nil` if it is stopped, and before release 0.9.
+  /// The name of the node that made the backup; `nil` if it is stopped.
   package let node: String?
   /// `nil` if nothing was new.
   package let archive: Archive?
   /// The height of the last block in the backups.
   package let height: Int64
-  /// Whether they hold writes that are not final, which they never do before release 0.9.
+  /// Whether they hold writes that are not final.
   package let hasPending: Bool
-  /// `nil` before release 0.8, whose backups hold no memories.
-  package let memories: Memories?
+  package let memories: Memories
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     json = decoder.json
@@ -61,13 +60,10 @@ package struct BackupView: ResponseDecodable, Sendable {
       archive = nil
     }
     height = try decoder.field("height")
-    hasPending = try decoder.field(ifPresent: "hasPending") ?? false
-    memories = json["encrypted"] == nil ? nil : try Memories(from: decoder)
+    hasPending = try decoder.field("hasPending")
+    memories = try Memories(from: decoder)
   }
 
   /// Whether no space is missing.
-  package var isComplete: Bool {
-    guard let memories else { return true }
-    return memories.missingSpaceCount == 0
-  }
+  package var isComplete: Bool { memories.missingSpaceCount == 0 }
 }

@@ -18,19 +18,19 @@ package struct ControlView: ResponseDecodable, Sendable {
     package let id: String
     /// `alive`, `suspect` and so on.
     package let state: String
-    /// The highest protocol version that it supports: 0 if unknown, `nil` if not reported.
-    package let protocolVersion: Int64?
-    /// Empty if it has none or the responding node has not learned it, `nil` if not reported.
-    package let region: String?
-    /// The assigned role; `nil` if the node was removed, or if not reported.
+    /// The highest protocol version that it supports; 0 if unknown.
+    package let protocolVersion: Int64
+    /// Empty if it has none or the responding node has not learned it.
+    package let region: String
+    /// The assigned role; `nil` if the node was removed.
     package let role: MemberView.Role?
 
     package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
       id = try decoder.field("node")
       state = try decoder.field("state")
-      protocolVersion = try decoder.field(ifPresent: "rules")
-      region = try decoder.field(ifPresent: "region")
-      role = try decoder.field(ifPresent: "role")
+      protocolVersion = try decoder.field("rules")
+      region = try decoder.field("region")
+      role = try decoder.field("role")
     }
   }
 
@@ -51,8 +51,7 @@ package struct ControlView: ResponseDecodable, Sendable {
   package let voters: [RaftMember]
   /// The membership state of each node.
   package let states: [Liveness]
-  /// `nil` if the node is too old to report a protocol version.
-  package let protocolVersion: ProtocolVersionView?
+  package let protocolVersion: ProtocolVersionView
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     json = decoder.json
@@ -64,11 +63,7 @@ package struct ControlView: ResponseDecodable, Sendable {
     coordination = try decoder.field("coordination")
     voters = try decoder.field("members")
     states = try decoder.field("view")
-    if let rules: ResponseDecoder = try decoder.field(ifPresent: "rules") {
-      protocolVersion = try ProtocolVersionView(rules: rules, members: states)
-    } else {
-      protocolVersion = nil
-    }
+    protocolVersion = try ProtocolVersionView(rules: decoder.field("rules"), members: states)
   }
 
   /// Returns the membership state of a node.

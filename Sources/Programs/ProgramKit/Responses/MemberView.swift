@@ -7,8 +7,8 @@ package struct MemberView: ResponseDecodable, Sendable {
 
   /// The node's id in hexadecimal.
   package let id: String
-  /// `nil` before release 0.8.
-  package let name: String?
+  /// Its configured name, with a prefix of its id if that is ambiguous or unknown.
+  package let name: String
   /// `nil` if the node was removed.
   package let role: Role?
   package let transportAddress: String
@@ -23,7 +23,7 @@ package struct MemberView: ResponseDecodable, Sendable {
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     id = try decoder.field("node")
-    name = try decoder.field(ifPresent: "name")
+    name = try decoder.field("name")
     role = try decoder.field("role")
     transportAddress = try decoder.field("transportAddress")
     apiAddress = try decoder.field("apiAddress")

@@ -41,9 +41,9 @@ package struct ProtectionView: ResponseDecodable, Sendable {
     backupAgeSeconds = try decoder.field("backupAgeSeconds")
   }
 
-  /// Returns all swarms in a node's status; none before release 0.9.
+  /// Returns all swarms in a node's status.
   package static func all(in status: ResponseDecoder) throws(MalformedResponse) -> [Self] {
-    try status.field(ifPresent: "protection") ?? []
+    try status.field("protection")
   }
 
   /// The failure tolerance and the age of the last backup, in one line.

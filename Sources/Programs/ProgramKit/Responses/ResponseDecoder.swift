@@ -2,9 +2,9 @@ package import JSONText
 
 /// A value in a node's response, with its position for error messages.
 ///
-/// Programs decide on typed views, which decode through this. The command line also talks to nodes
-/// of earlier releases, so a view reads a field that those lack with `field(ifPresent:)`, and
-/// ignores fields that it does not know.
+/// Programs decide on typed views, which decode through this. A view ignores fields that it does
+/// not know. The command line also talks to nodes of the previous release during a rolling upgrade,
+/// so a view reads a field that is new in this one with `field(ifPresent:)`.
 package struct ResponseDecoder: Sendable {
   package let json: JSONValue
   private let request: String

@@ -14,9 +14,8 @@ package struct SettingsView: ResponseDecodable, Sendable {
     let closedAtNode: [String] = try decoder.field(ifPresent: "closedAtNode") ?? []
     nodeClosesRegistration = closedAtNode.contains("registration")
     nodeClosesReads = closedAtNode.contains("reads")
-    // An omitted setting counts as closed, so that it never leads to an open access policy.
-    let registration: String? = try settings.field(ifPresent: "registration")
-    let reads: String? = try settings.field(ifPresent: "reads")
+    let registration: String = try settings.field("registration")
+    let reads: String = try settings.field("reads")
     let isRegistrationOpen = registration == "open" && !nodeClosesRegistration
     let areReadsOpen = reads == "open" && !nodeClosesReads
     isClosed = !isRegistrationOpen && !areReadsOpen

@@ -17,7 +17,7 @@ package struct StatusView: ResponseDecodable, Sendable {
       address = try decoder.field("address")
       isConnected = try decoder.field("connected")
       behindBundles = try decoder.field("behindBundles")
-      roundTripMicroseconds = try decoder.field(ifPresent: "roundTripMicroseconds")
+      roundTripMicroseconds = try decoder.field("roundTripMicroseconds")
     }
   }
 
@@ -25,8 +25,7 @@ package struct StatusView: ResponseDecodable, Sendable {
   package let json: JSONValue
   /// The node's id in hexadecimal.
   package let id: String
-  /// `nil` before release 0.8.
-  package let name: String?
+  package let name: String
   /// The cluster's id in hexadecimal.
   package let cluster: String
   package let version: String
@@ -36,21 +35,18 @@ package struct StatusView: ResponseDecodable, Sendable {
   package let clockOffsetMilliseconds: Int64
   package let state: NodeState
   package let peers: [Peer]
-  /// The health conditions; `nil` if the node is too old to name them.
-  package let conditions: [ConditionView]?
-  /// The reasons why the node is not ready, and then its warnings.
-  package let conditionTexts: [String]
-  /// The protection of each swarm; empty before release 0.9.
+  package let conditions: [ConditionView]
+  /// The protection of each swarm.
   package let protection: [ProtectionView]
 
   /// Whether the node knows that it was removed from its cluster. It then reaches no peer, which
   /// says nothing about the peers or their swarms.
-  package var isRemoved: Bool { conditions?.contains(where: \.isRemoval) ?? false }
+  package var isRemoved: Bool { conditions.contains(where: \.isRemoval) }
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     json = decoder.json
     id = try decoder.field("node")
-    name = try decoder.field(ifPresent: "name")
+    name = try decoder.field("name")
     cluster = try decoder.field("cluster")
     version = try decoder.field("version")
     now = try decoder.field("now")
@@ -58,9 +54,6 @@ package struct StatusView: ResponseDecodable, Sendable {
     state = try NodeState(from: decoder)
     peers = try decoder.field("peers")
     conditions = try ConditionView.all(in: decoder)
-    conditionTexts =
-      try decoder.field("notReady", as: [String].self)
-      + decoder.field("warnings", as: [String].self)
     protection = try ProtectionView.all(in: decoder)
   }
 
@@ -84,10 +77,9 @@ package struct ConditionView: ResponseDecodable, Sendable {
     remedy = try decoder.field("remedy")
   }
 
-  /// Returns the conditions in a status or readiness response; `nil` if it lists none, as those of
-  /// old nodes and of the liveness check do.
-  package static func all(in response: ResponseDecoder) throws(MalformedResponse) -> [Self]? {
-    try response.field(ifPresent: "troubles")
+  /// Returns the conditions in a status or readiness response.
+  package static func all(in response: ResponseDecoder) throws(MalformedResponse) -> [Self] {
+    try response.field("troubles")
   }
 
   /// Whether it says that the node was removed from its cluster.

@@ -50,7 +50,7 @@ package struct SwarmHealthView: ResponseDecodable, Sendable {
   /// The reasons why the swarm is not healthy.
   package let reasons: [String]
   package let hosts: [SwarmView.Host]
-  /// `nil` before release 0.9.
+  /// `nil` if the responding node has not assessed the swarm yet.
   package let protection: ProtectionView?
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
