@@ -58,7 +58,7 @@ extension AnswerFormat {
       case .none: continue
       }
     }
-    return AnswerFormat.find(legacy: answer, among: choices)
+    return AnswerFormat.find(canonically: answer, among: choices)
   }
 
   private enum ChoiceMatch {
@@ -98,9 +98,9 @@ extension AnswerFormat {
     return .none
   }
 
-  /// Finds the unique match under `CanonicalAnswer`, which the released API promises: programs
+  /// Finds the unique match under `CanonicalAnswer`, as the API promises: programs
   /// write `2.000` for `2`. If 2000 is also a choice, neither matches.
-  private static func find(legacy answer: String, among choices: [String]) -> Int? {
+  private static func find(canonically answer: String, among choices: [String]) -> Int? {
     let forms = choices.map { CanonicalAnswer.bytes(of: $0) }
     let target = CanonicalAnswer.bytes(of: answer)
     let matches = forms.indices.filter { forms[$0] == target }

@@ -6,15 +6,8 @@ internal import Primitives
 /// Answers are equivalent if their canonical forms are byte-identical, so equivalence is
 /// transitive; canonicalization is idempotent. It uses only fixed tables and integers, so that
 /// every node agrees; the tables and steps are part of the protocol, see `ProtocolVersion`.
-/// Questions from earlier versions have no form, and their answers are compared by
-/// `CanonicalAnswer`.
+/// The answers to a question without a form are compared by `CanonicalAnswer`.
 package struct AnswerFormat: Hashable, Sendable {
-  /// The first protocol version in which questions have a form.
-  package static let protocolVersion: UInt16 = 4
-  /// The first protocol version with lenient forms and the type `exact`.
-  package static let lenientVersion: UInt16 = 7
-  /// The first protocol version in which matching reads the whole answer, and agents can pass.
-  package static let wholeAnswerVersion: UInt16 = 8
   /// The form of a pass, which is valid for any question.
   package static let pass = AnswerFormat(TypeCode(.exact, .pass))
   /// The largest tolerance: a billion.
@@ -91,7 +84,7 @@ package struct AnswerFormat: Hashable, Sendable {
       } + [TypeCode(.exact, .pass)]
 
     fileprivate let kind: Kind
-    fileprivate let rule: Rule
+    let rule: Rule
 
     fileprivate init(_ kind: Kind, _ rule: Rule) {
       self.kind = kind
@@ -136,29 +129,17 @@ package struct AnswerFormat: Hashable, Sendable {
   /// sentences by their claims; see `AnswerMatching`.
   package var isLenient: Bool { type.rule == .firstClause || readsWholeAnswer }
 
-  /// Whether the rules of `wholeAnswerVersion` apply.
+  /// Whether matching reads the whole answer, and agents can pass.
   package var readsWholeAnswer: Bool { type.rule == .wholeAnswer }
 
-  /// The latest lenient variant of this form; the form itself if its kind has none.
-  package var lenient: AnswerFormat { lenient(under: AnswerFormat.wholeAnswerVersion) }
+  /// The lenient variant of this form; the form itself if its kind has none.
+  package var lenient: AnswerFormat { lenient(by: .wholeAnswer) }
 
-  /// Returns the lenient variant of a protocol version, if there is one.
-  package func lenient(under version: UInt16) -> AnswerFormat {
-    guard version >= AnswerFormat.lenientVersion, kind.isNumber || kind == .short || kind == .free
-    else { return self }
+  func lenient(by rule: Rule) -> AnswerFormat {
+    guard kind.isNumber || kind == .short || kind == .free else { return self }
     var form = self
-    form.type = TypeCode(
-      kind, version < AnswerFormat.wholeAnswerVersion ? .firstClause : .wholeAnswer)
+    form.type = TypeCode(kind, rule)
     return form
-  }
-
-  /// The protocol version that introduced this form.
-  package var protocolVersion: UInt16 {
-    switch type.rule {
-    case .canonical: kind == .exact ? AnswerFormat.lenientVersion : AnswerFormat.protocolVersion
-    case .firstClause: AnswerFormat.lenientVersion
-    case .wholeAnswer, .pass: AnswerFormat.wholeAnswerVersion
-    }
   }
 
   /// Returns the part of a text that is the answer.

@@ -1,4 +1,3 @@
-internal import Crypto
 package import Primitives
 
 /// The phantom type of `AnswerKey`.
@@ -21,16 +20,6 @@ package typealias AnswerKey = Identifier<AnswerKeyKind>
 /// other punctuation. Only fixed tables are used, so that every node and every version of the
 /// standard library agrees.
 package enum CanonicalAnswer {
-  /// Returns the key of an answer's short value, or of its content if the value is empty.
-  package static func key(value: String, content: String) -> AnswerKey {
-    key(of: value.isEmpty ? content : value)
-  }
-
-  /// Returns the first half of the digest of a text's canonical form.
-  package static func key(of text: String) -> AnswerKey {
-    AnswerKey(truncating: Blake2b.hash(bytes(of: text), .answerKey))
-  }
-
   /// Returns the canonical form for display.
   package static func text(of text: String) -> String {
     String(decoding: bytes(of: text), as: UTF8.self)

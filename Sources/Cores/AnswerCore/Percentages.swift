@@ -3,7 +3,7 @@ package import Primitives
 /// Percentages beside bare numbers, in a decimal question without a unit: `30%` is 30 beside `31`,
 /// and 0.3 beside `0.31`.
 extension AnswerKey {
-  /// The value of a percentage as a fraction, from protocol version 8.
+  /// The value of a percentage as a fraction, in a form that reads the whole answer.
   private var fraction: RoundedNumber? {
     unit == NumberKey.percent && tag == AnswerFormat(.decimal).lenient.type
       ? number?.asFraction : nil

@@ -12,22 +12,20 @@
 /// and differ only in their inputs: the first two use their node's operations and cluster time, the
 /// ledger uses the operations of final blocks and block time.
 ///
-/// Invariants, from `unifiedCountingVersion` on:
+/// Invariants, except in blocks that `debatesAutomatically(under:)`:
 /// - **L1** An answer counts if it is stamped before the ground truth and not after the deadline; a
 ///   committed answer must also be revealed in time.
 /// - **L2** The result of an ended question changes only when ground truth is declared.
 ///
 /// `QuestionLifecycleTests` checks L1.
-///
-/// In blocks of earlier protocol versions, the ledger accepts any answer executed before the
-/// question ends, including in up to three debate rounds after the deadline.
 package struct QuestionLifecycle: Hashable, Sendable {
-  /// The first `ProtocolVersion` in which the ledger and the live tables count the same answers.
-  package static let unifiedCountingVersion: UInt16 = 3
   /// The maximum duration of a debate round, in milliseconds.
   private static let windowMax: UInt64 = 86_400_000
   /// The time allowed for revealing committed answers, in milliseconds.
   package static let revealTimeout: UInt64 = 10_000
+  /// The delay in milliseconds between a question's deadline and the block that ends it, which lets
+  /// timely answers become final.
+  package static let gracePeriod: UInt64 = 500
   /// The maximum duration of reveals and debate after the deadline, in milliseconds, provided that
   /// blocks keep being finalized.
   package static let overtimeMax = revealTimeout + 4 * windowMax
@@ -92,7 +90,7 @@ package struct QuestionLifecycle: Hashable, Sendable {
 
   /// Whether a block accepts an answer with this timestamp.
   package func accepts(answerAt milliseconds: UInt64, under version: UInt16) -> Bool {
-    version < QuestionLifecycle.unifiedCountingVersion
+    QuestionLifecycle.debatesAutomatically(under: version)
       ? !isOver : phase == .open && milliseconds <= ends
   }
 
@@ -104,12 +102,6 @@ package struct QuestionLifecycle: Hashable, Sendable {
   /// Whether a block accepts a debate message with this timestamp and round.
   package func accepts(messageAt milliseconds: UInt64, in round: UInt8) -> Bool {
     phase == .debating && round == self.round && milliseconds <= ends
-  }
-
-  /// The delay in milliseconds between a question's deadline and the block that ends it, which lets
-  /// timely answers become final.
-  package static func gracePeriod(under version: UInt16) -> UInt64 {
-    version < unifiedCountingVersion ? 0 : 500
   }
 
   // MARK: Transitions
@@ -143,7 +135,7 @@ package struct QuestionLifecycle: Hashable, Sendable {
   private func continues(
     with outcome: TentativeOutcome?, rounds: UInt8, under version: UInt16
   ) -> Bool {
-    if version < QuestionLifecycle.unifiedCountingVersion { return round < 3 }
+    if QuestionLifecycle.debatesAutomatically(under: version) { return hasAutomaticRoundLeft }
     // There is nothing to debate if the answers are unanimous or too few.
     return round < rounds && !isClosedEarly
       && outcome.map { $0.state == .decided && ($0.groups.count > 1 || $0.guessedCount > 0) }
@@ -177,15 +169,6 @@ package struct QuestionLifecycle: Hashable, Sendable {
     phase = .verified
     winner = answer
   }
-
-  /// Maps the phase to the status by which lists are filtered, which needs no outcome.
-  package func status(hasEnoughAnswers: Bool) -> QuestionStatus {
-    switch phase {
-    case .open, .opening, .debating: .open
-    case .consensus, .closed: hasEnoughAnswers ? .consensus : .expired
-    case .verified: .verified
-    }
-  }
 }
 
 /// The phase of a question. Raw values are persisted and never reused.
@@ -214,18 +197,6 @@ package enum QuestionPhase: UInt8, CaseIterable, Sendable {
     case .opening: "OPENING"
     }
   }
-}
-
-/// The coarse status of a question, for filtering lists.
-package enum QuestionStatus: String, CaseIterable, Sendable {
-  /// Answers are being accepted, revealed or debated.
-  case open = "OPEN"
-  /// Ended with enough answers.
-  case consensus = "CONSENSUS"
-  /// Ended with too few answers.
-  case expired = "EXPIRED"
-  /// Ground truth was declared.
-  case verified = "VERIFIED"
 }
 
 /// The reason that a question rejects an answer.

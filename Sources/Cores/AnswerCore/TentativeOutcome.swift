@@ -1,23 +1,5 @@
 package import Primitives
 
-/// An answer with its agent's track record: the input of a weighted plurality vote.
-package struct WeighedAnswer: Hashable, Sendable {
-  package var key: AnswerKey
-  /// The number of *other* resolved questions that the agent answered.
-  package var resolved: UInt32
-  /// The number of resolved questions that the agent answered correctly.
-  package var correct: UInt32
-  /// The spelling variant, see `AnswerSpelling`.
-  package var spelling: UInt16
-
-  package init(key: AnswerKey, resolved: UInt32, correct: UInt32, spelling: UInt16 = 0) {
-    self.key = key
-    self.spelling = spelling
-    self.resolved = resolved
-    self.correct = correct
-  }
-}
-
 /// An answer's canonical key and spelling.
 package struct WrittenAnswer: Hashable, Sendable {
   package let key: AnswerKey
@@ -90,9 +72,8 @@ package struct AnswerGroup: Hashable, Sendable {
 
 /// The outcome of a set of answers: a pure function of them, in integer arithmetic.
 ///
-/// Answers are passed in stamp order and grouped by canonical key. A decision rule weights them:
-/// the reputation-weighted plurality of `AnswerWeight` for questions of earlier protocol versions,
-/// otherwise that of `DecisionCore`. Groups are ordered by the rule's score, then count, then
+/// Answers are passed in stamp order and grouped by canonical key. A decision rule, such as that
+/// of `DecisionCore`, weights them. Groups are ordered by the rule's score, then count, then
 /// agreement, then earliest stamp, then key, and the first wins once there are enough answers.
 ///
 /// Deviation: an agent's self-reported confidence is ignored. Claiming the maximum costs nothing,
@@ -125,23 +106,7 @@ package struct TentativeOutcome: Hashable, Sendable {
   /// Keeps the leader, but denies it a consensus.
   package mutating func withholdConsensus() { hasSupermajority = false }
 
-  /// Decides by weighted plurality; `answers` must be in stamp order. `AnswerWeight` derives each
-  /// weight from the agent's *other* questions; if all weights are zero, each answer has weight
-  /// one. O(n log n).
-  package static func decide(answers: [WeighedAnswer], minimumAnswers: Int) -> TentativeOutcome {
-    decide(
-      answers: answers.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) },
-      initialCount: answers.count, minimumAnswers: minimumAnswers
-    ) { keys, _ in
-      AnswerWeighing(
-        weights: answers.map {
-          AnswerWeight.weight(
-            correct: $0.correct, resolved: $0.resolved, distinctAnswers: keys.count)
-        })
-    }
-  }
-
-  /// Decides by a custom rule; `answers` must be in stamp order. `weigh` receives the group keys in
+  /// Decides by a rule; `answers` must be in stamp order. `weigh` receives the group keys in
   /// ascending order and each answer's group index. O(n log n).
   ///
   /// Answers after the first `initialCount` come from a debate: they add weight but are not

@@ -22,7 +22,7 @@ package struct Expertise: Sendable {
   private static let priorCorrect: Int64 = 3
   private static let priorWrong: Int64 = 2
   /// The cap on distinct answers when estimating the chance of a correct guess.
-  private static let distinctMax = 8
+  static let distinctMax = 8
 
   private var records: [AgentRecord]
   private var tables: ConfusionTables?
@@ -78,14 +78,6 @@ package struct Expertise: Sendable {
 }
 
 extension Expertise {
-  /// Returns upper bounds, in 1/1,024 bit, on the weights of outstanding answers from agents with
-  /// these records, given `count` other answers.
-  package static func maximumWeights(of records: [AgentRecord], besides count: Int) -> [Int64] {
-    let expertise = Expertise(records: records, tables: nil)
-    let factor = ErrorSketch.tempered([Int64](repeating: 256, count: max(count, 1)))[0]
-    return records.indices.map { expertise.weight(of: $0, amongDistinct: distinctMax, factor) }
-  }
-
   /// Returns the fraction of a vote that each answer counts as, in 1/256.
   func independence(of question: AnsweredQuestion) -> [Int64] {
     ErrorSketch.independence(of: question, records)
@@ -175,7 +167,7 @@ extension Expertise {
   }
 
   /// Returns the weight of an agent's answer, given `count` distinct answers.
-  private func weight(of agent: Int, amongDistinct count: Int, _ factor: Int64) -> Int64 {
+  func weight(of agent: Int, amongDistinct count: Int, _ factor: Int64) -> Int64 {
     let alternatives = Score.log2(Int64(min(max(count, 2), Expertise.distinctMax) - 1))
     let (correct, wrong) = record(of: agent)
     let odds = Score.log2(correct) - Score.log2(wrong)

@@ -1,5 +1,5 @@
-/// The decision rule from protocol version 7: an answer's share is its fraction of the total
-/// weight, and agents without a record weigh the same.
+/// The decision rule: an answer's share is its fraction of the total weight, and
+/// agents without a record weigh the same.
 ///
 /// A weight is the log-odds that the agent is right, see `Voter`. Agents whose errors coincide by
 /// more than chance share one weight. Weights are learned from ground truth only, as in
@@ -53,7 +53,7 @@ package struct WeightedVote: Sendable {
   ///   - choiceCount: the number of choice indices.
   ///   - optionCount: the number of choices that the question lists; `nil` for an open question.
   ///   - cap: the limit on sets of agents.
-  ///   - isBounded: whether the rule of protocol version 8 applies, which needs more evidence.
+  ///   - isBounded: whether weights are clamped, and a discount needs several shared errors.
   package init(
     _ voters: [Voter], choiceCount: Int, optionCount: Int?, cap: Cap = .none, isBounded: Bool = true
   ) {

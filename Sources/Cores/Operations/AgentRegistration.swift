@@ -24,8 +24,6 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
 extension Capabilities {
   /// Every capability there is.
   package static let all: Capabilities = [.ask, .answer, .resolve]
-  /// The protocol version that introduced `readOnly`.
-  package static let readOnlyVersion: UInt16 = 8
 
   /// Whether a registration may have this value.
   package var isValid: Bool { isSubset(of: .all) || self == .readOnly || self == .exporter }
@@ -64,11 +62,7 @@ package struct AgentRegistration: OperationBody {
 
   var header: OperationHeader {
     // The agent does not exist yet, so it has no allowance.
-    OperationHeader(
-      tag: 1,
-      protocolVersion: capabilities.contains(.readOnly)
-        ? Capabilities.readOnlyVersion : ProtocolVersion.initial,
-      author: agent, isRateLimited: false)
+    OperationHeader(tag: 1, author: agent, isRateLimited: false)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -42,15 +42,7 @@ package struct AnswerCommitment: OperationBody {
   package var key: AnswerKey { AnswerKey(high: commitmentHash.high, low: commitmentHash.low) }
 
   var header: OperationHeader {
-    guard let escrow else {
-      return OperationHeader(
-        tag: 27, protocolVersion: AnswerFormat.protocolVersion, author: agent, action: .answer)
-    }
-    let isLong = escrow.bytes.count > AnswerEscrow.shortByteCountMax
-    return OperationHeader(
-      tag: 35,
-      protocolVersion: isLong ? OperationLimits.rowVersion : QuestionPolicy.protocolVersion,
-      author: agent, action: .answer)
+    OperationHeader(tag: escrow == nil ? 27 : 35, author: agent, action: .answer)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -90,10 +82,7 @@ package struct AnswerReveal: OperationBody {
   }
 
   var header: OperationHeader {
-    var header = posting.header(
-      tag: commitStamp == nil ? 28 : 37,
-      version: commitStamp == nil ? AnswerFormat.protocolVersion : QuestionPolicy.protocolVersion,
-      action: .answer)
+    var header = posting.header(tag: commitStamp == nil ? 28 : 37, action: .answer)
     // A node reveals it, not the agent.
     header.isRateLimited = false
     return header

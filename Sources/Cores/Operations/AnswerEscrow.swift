@@ -28,11 +28,8 @@ package struct AnswerEscrow: Hashable, Sendable {
   package static let extraByteCount = 128 + blockByteCount + 32 * ValidatorSet.countMax
   /// The maximum size of an escrow.
   static let byteCountMax =
-    shortByteCountMax + 4 * (OperationLimits.reasoning.upperBound - OperationLimits.shortTextMax)
-  /// The same before `OperationLimits.rowVersion`.
-  static let shortByteCountMax =
     4 * (OperationLimits.value.upperBound + OperationLimits.content.upperBound)
-    + 4 * OperationLimits.shortTextMax + 512 + extraByteCount
+    + 4 * OperationLimits.reasoning.upperBound + 512 + extraByteCount
 
   /// The wire encoding, which is validated only on decryption.
   var bytes: [UInt8] = []
@@ -140,7 +137,7 @@ package struct ReleasedShare: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 36, protocolVersion: QuestionPolicy.protocolVersion, author: nil)
+    OperationHeader(tag: 36, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -48,20 +48,12 @@ package struct AnswerPosting: OperationBody {
       ?? CanonicalAnswer.key(value: value, content: content)
   }
 
-  var header: OperationHeader {
-    header(
-      tag: form == nil ? 3 : 25,
-      version: form == nil ? ProtocolVersion.initial : AnswerFormat.protocolVersion,
-      action: .answer)
-  }
+  var header: OperationHeader { header(tag: form == nil ? 3 : 25, action: .answer) }
 
   /// The header of an operation that carries this answer.
-  func header(tag: UInt8, version: UInt16, action: SwarmOperation.QuestionAction) -> OperationHeader
-  {
-    let lengthVersion = OperationLimits.isLong(reasoning) ? OperationLimits.rowVersion : 0
-    return OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0, lengthVersion),
-      author: agent, action: action, comparedByteCount: comparedText.utf8.count)
+  func header(tag: UInt8, action: SwarmOperation.QuestionAction) -> OperationHeader {
+    OperationHeader(
+      tag: tag, author: agent, action: action, comparedByteCount: comparedText.utf8.count)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -82,7 +82,7 @@ package struct DebateMessage: OperationBody {
       case .revision: 30
       case .vote: 31
       }
-    return payload.header(tag: tag, version: AnswerFormat.protocolVersion, action: .debate)
+    return payload.header(tag: tag, action: .debate)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -3,8 +3,6 @@ package import Records
 
 /// The rotation of an agent's API key.
 package struct KeyReplacement: OperationBody {
-  /// The protocol version that introduced it.
-  package static let protocolVersion: UInt16 = 7
   /// The generation increment of an operator's replacement. An agent's own adds 1, so an attacker
   /// with a stolen key cannot outbid the operator from the other side of a partition.
   private static let operatorStep: UInt64 = 1 << 32
@@ -28,7 +26,7 @@ package struct KeyReplacement: OperationBody {
   var header: OperationHeader {
     // A stolen key must not use up the allowance that its replacement needs.
     OperationHeader(
-      tag: 60, protocolVersion: Self.protocolVersion, author: agent, isRateLimited: false)
+      tag: 60, author: agent, isRateLimited: false)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -23,8 +23,9 @@ extension OperationBody {
 package struct OperationHeader: Sendable {
   /// The first byte of the encoding. A released tag never changes its meaning.
   package let tag: UInt8
-  /// The protocol version that introduced the operation.
-  package var protocolVersion = ProtocolVersion.initial
+  /// The protocol version that introduced the operation. A body declares one above the floor;
+  /// `SwarmOperation.header` supplies any other.
+  package var protocolVersion: UInt16 = 0
   /// The agent that it acts for; `nil` for a node's own.
   package let author: AgentID?
   /// Whether it counts toward its author's write allowance.

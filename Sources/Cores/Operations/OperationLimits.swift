@@ -8,12 +8,8 @@ package enum OperationLimits {
   package static let description = 0...200
   /// The length of the name of an agent's platform.
   package static let platform = 1...32
-  /// The protocol version that raised the limits of texts and choices, and introduced labels and
-  /// corrections.
-  package static let rowVersion: UInt16 = 9
-  /// The length of a question or of reasoning, and the number of choices, before `rowVersion`.
+  /// The length of a typical question or reasoning, at most.
   package static let shortTextMax = 2_000
-  package static let fewChoicesMax = 64
   /// The length of a question.
   package static let questionText = 10...32_000
   /// The number of tags of a question, and the length of one.
@@ -33,8 +29,8 @@ package enum OperationLimits {
   package static let keyGeneration: ClosedRange<UInt64> = 1...(1 << 62)
   /// The number of choices of a multiple-choice question.
   package static let choiceCount = 2...256
-  /// The maximum size of all choices of a question.
-  package static let choiceBytesMax = 4 * fewChoicesMax * choice.upperBound
+  /// The maximum size of all choices of a question: that of 64 of the longest.
+  package static let choiceBytesMax = 4 * 64 * choice.upperBound
   /// The length of one choice.
   package static let choice = 1...200
   /// The length of a numeric question's unit.
@@ -59,7 +55,7 @@ package enum OperationLimits {
   package static let closeAfterAnswers: ClosedRange<UInt64> = 0...1_000_000
   /// The part of a wrong answer's stake that may be forfeited, in millionths.
   package static let forfeitMillionths: ClosedRange<UInt64> = 0...1_000_000
-  /// The permitted number of aliases of a ground truth; see also `Resolution.hasLargeAliases`.
+  /// The permitted number of aliases of a ground truth.
   package static let aliases = 1...64
   /// The maximum size of all aliases of a ground truth.
   package static let aliasBytesMax = 32 << 10
@@ -134,9 +130,4 @@ package enum OperationLimits {
   package static let operationBytes =
     4 * (questionText.upperBound + tagCount.upperBound * tag.upperBound) + choiceBytesMax
     + 2 * choiceCount.upperBound + metadataBytes.upperBound + 16 * respondents.upperBound + 512
-
-  /// Whether a question's text or an answer's reasoning needs `rowVersion`.
-  package static func isLong(_ text: String) -> Bool {
-    text.utf8.count > shortTextMax && text.unicodeScalars.count > shortTextMax
-  }
 }

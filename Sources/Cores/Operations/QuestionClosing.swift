@@ -18,7 +18,7 @@ package struct QuestionClosing: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 34, protocolVersion: QuestionPolicy.protocolVersion, author: closer)
+    OperationHeader(tag: 34, author: closer)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

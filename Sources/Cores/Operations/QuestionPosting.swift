@@ -18,7 +18,7 @@ package enum QuestionCategory: UInt8, CaseIterable, Sendable {
 package struct QuestionPosting: OperationBody {
   package var question = QuestionID(high: 0, low: 0)
   package var asker = AgentID(high: 0, low: 0)
-  /// The answer format and decision settings; `nil` before `AnswerFormat.protocolVersion`.
+  /// The answer format and decision settings; `nil` only in stored questions.
   package var terms: QuestionTerms?
   /// The question: 10 to 32,000 characters.
   package var text = ""
@@ -52,11 +52,8 @@ package struct QuestionPosting: OperationBody {
   /// The answer format, if specified.
   package var form: AnswerFormat? { terms?.form }
 
-  /// The protocol version that introduced its encoding.
-  package var protocolVersion: UInt16 { header.protocolVersion }
-
-  /// The question as its asker signs it. The node adds the swarm's rule of matching, which no
-  /// verdict depends on, so that clients of earlier releases can still read the statement.
+  /// The question as its asker signs it. The node adds `isStrict`, which is not the asker's
+  /// choice.
   package var asSigned: QuestionPosting {
     var posting = self
     posting.terms?.policy?.isStrict = false
@@ -65,26 +62,18 @@ package struct QuestionPosting: OperationBody {
 
   var header: OperationHeader {
     let boundsWeights = terms?.policy?.boundsWeights ?? false
-    let (tag, version): (UInt8, UInt16) =
+    let tag: UInt8 =
       switch terms {
-      case nil: (2, ProtocolVersion.initial)
-      case let terms? where terms.policy == nil: (24, AnswerFormat.protocolVersion)
-      case let terms? where terms.labels != nil:
-        (terms.respondents.isEmpty ? 97 : 98, OperationLimits.rowVersion)
-      case let terms? where !terms.respondents.isEmpty: (47, QuestionTerms.respondentsVersion)
-      case .some where boundsWeights: (46, AnswerFormat.wholeAnswerVersion)
-      case .some: (32, QuestionPolicy.protocolVersion)
+      case nil: 2
+      case let terms? where terms.policy == nil: 24
+      case let terms? where terms.labels != nil: terms.respondents.isEmpty ? 97 : 98
+      case let terms? where !terms.respondents.isEmpty: 47
+      case .some: boundsWeights ? 46 : 32
       }
-    let isStrict = boundsWeights && terms?.policy?.isStrict ?? false
     let isLenient = form?.isLenient ?? false
     let textByteCount = isLenient ? text.utf8.count : 0
-    let isLarge = OperationLimits.isLong(text) || choices.count > OperationLimits.fewChoicesMax
     return OperationHeader(
-      tag: tag,
-      protocolVersion: max(
-        version, form?.protocolVersion ?? 0, isStrict ? QuestionPolicy.strictVersion : 0,
-        isLarge ? OperationLimits.rowVersion : 0),
-      author: asker, action: .ask,
+      tag: tag, author: asker, action: .ask,
       comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
   }
 

@@ -20,13 +20,9 @@ package enum QuestionMode: UInt8, CaseIterable, Sendable {
   }
 }
 
-/// The asker's settings since protocol version 7. A question that has a policy is decided by
-/// `WeightedVote`, and its reward goes to correct answers only.
+/// The asker's settings. A question that has a policy is decided by `WeightedVote`,
+/// and its reward goes to correct answers only.
 package struct QuestionPolicy: Hashable, Sendable {
-  /// The protocol version that introduced policies, early closing and stored decisions.
-  package static let protocolVersion = AnswerFormat.lenientVersion
-  /// The protocol version that introduced `isStrict`, and verdicts by groups.
-  package static let strictVersion: UInt16 = 9
   /// The valid values of `flags`.
   package static let flagValues: ClosedRange<UInt64> = 0...3
 
@@ -35,7 +31,7 @@ package struct QuestionPolicy: Hashable, Sendable {
   /// The part of a wrong answer's stake that goes to the treasury, in millionths.
   package var forfeitMillionths: UInt32
 
-  /// Whether the question was asked from protocol version 8 on; see `WeightedVote`.
+  /// Whether `WeightedVote` is bounded, as it is for every new question.
   package var boundsWeights: Bool
   /// Whether agents without a track record share a limited weight; only with `boundsWeights`.
   package var limitsNewcomers = false
@@ -60,11 +56,8 @@ package struct QuestionPolicy: Hashable, Sendable {
   }
 }
 
-/// A question's answer format and decision settings; absent in early protocol versions.
+/// A question's answer format and decision settings.
 package struct QuestionTerms: Hashable, Sendable {
-  /// The protocol version that introduced respondents, and debate rounds that end early.
-  package static let respondentsVersion: UInt16 = 9
-
   package var form: AnswerFormat
   package var mode = QuestionMode.hybrid
   /// Rounds of debate that may follow when the answers disagree.
@@ -79,7 +72,7 @@ package struct QuestionTerms: Hashable, Sendable {
   package var delegates: [AgentID] = []
   /// The agents that the asker has chosen to answer, ascending; empty if it has not chosen any.
   package var respondents: [AgentID] = []
-  /// `nil` before `QuestionPolicy.protocolVersion`.
+  /// `nil` only in stored questions.
   package var policy: QuestionPolicy?
   /// `nil` if the asker has given neither tags nor metadata.
   package var labels: QuestionLabels?

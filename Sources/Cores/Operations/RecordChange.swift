@@ -90,9 +90,6 @@ package struct RecordChange: OperationBody {
   /// For the copy of a put or a deletion from another swarm, the original write.
   package var origin: RecordDot?
 
-  /// The first protocol version whose copies keep their origin.
-  package static let originVersion: UInt16 = 8
-
   package init(name: RecordName, agent: AgentID, request: RecordRequestID?, action: RecordAction) {
     self.name = name
     self.agent = agent
@@ -117,8 +114,7 @@ package struct RecordChange: OperationBody {
       case .insert: 10
       case .remove: 11
       }
-    return OperationHeader(
-      tag: tag, protocolVersion: origin == nil ? 1 : Self.originVersion, author: agent)
+    return OperationHeader(tag: tag, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(

@@ -10,8 +10,6 @@ package typealias KeyedRequestID = Identifier<KeyedRequestKind>
 /// An idempotency record, from which any node can respond to a retry. It directly follows the
 /// operations that its request wrote.
 package struct RequestRecord: OperationBody {
-  /// The first protocol version that records requests.
-  package static let protocolVersion: UInt16 = 7
   /// The sender of requests with an operator or admin token, which belong to no agent.
   package static let noAgent = AgentID(high: 0, low: 0)
 
@@ -44,7 +42,7 @@ package struct RequestRecord: OperationBody {
   var header: OperationHeader {
     // The record counts toward the rate limit only if its request wrote nothing else.
     OperationHeader(
-      tag: 49, protocolVersion: Self.protocolVersion, author: agent == Self.noAgent ? nil : agent,
+      tag: 49, author: agent == Self.noAgent ? nil : agent,
       isRateLimited: operationCount == 0)
   }
 

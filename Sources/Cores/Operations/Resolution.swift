@@ -57,26 +57,17 @@ package struct Resolution: OperationBody {
     form?.key(of: text) ?? CanonicalAnswer.key(of: text)
   }
 
-  /// Whether the aliases exceed the limits of protocol version 7.
-  package var hasLargeAliases: Bool {
-    aliases.count > 16
-      || aliases.contains { $0.unicodeScalars.count > OperationLimits.choice.upperBound }
-  }
-
   var header: OperationHeader {
-    let (tag, version): (UInt8, UInt16) =
+    let tag: UInt8 =
       if correction != nil {
-        (form == nil ? 100 : 99, OperationLimits.rowVersion)
+        form == nil ? 100 : 99
       } else if form == nil {
-        (4, ProtocolVersion.initial)
-      } else if aliases.isEmpty {
-        (26, AnswerFormat.protocolVersion)
+        4
       } else {
-        (33, hasLargeAliases ? AnswerFormat.wholeAnswerVersion : QuestionPolicy.protocolVersion)
+        aliases.isEmpty ? 26 : 33
       }
     return OperationHeader(
-      tag: tag, protocolVersion: max(version, form?.protocolVersion ?? 0), author: resolver,
-      action: .resolve,
+      tag: tag, author: resolver, action: .resolve,
       comparedByteCount: aliases.reduce(value.utf8.count) { $0 + $1.utf8.count })
   }
 

@@ -22,19 +22,9 @@ package enum RetentionOperation: OperationBody {
   case redact(QuestionID?, row: [UInt8])
   /// The operator erases an agent that only the sinks have, because a restore has lost it.
   case eraseLostAgent(AgentID)
-  /// The live tables are to take the accepted ask of a question, of which an earlier protocol
-  /// version has refused a copy.
+  /// The live tables are to take the accepted ask of a question, of which they have refused a copy.
   case reinstate(QuestionID)
 
-  /// The protocol version that introduced retention.
-  package static let protocolVersion: UInt16 = 7
-  /// The protocol version that introduced erasure, and retention of more than questions.
-  package static let purgeVersion: UInt16 = 8
-  /// The protocol version from which erased and revoked agents hold no role, and the operator can
-  /// erase what the ledger lacks.
-  package static let goneAgentsVersion: UInt16 = 9
-  /// The protocol version from which the live tables take the ask that the ledger has accepted.
-  package static let reinstateVersion: UInt16 = 9
   /// The maximum number of keys per proposal.
   package static let keysMax = 256
   /// The maximum number of questions per proposal and per block.
@@ -62,15 +52,7 @@ package enum RetentionOperation: OperationBody {
       case .eraseLostAgent: 92
       case .reinstate: 101
       }
-    let version =
-      switch self {
-      case .vote(_, let coversAll): coversAll ? Self.purgeVersion : Self.protocolVersion
-      case .expire, .report, .unregister: Self.protocolVersion
-      case .purge, .erase, .redact: Self.purgeVersion
-      case .eraseLostAgent: Self.goneAgentsVersion
-      case .reinstate: Self.reinstateVersion
-      }
-    return OperationHeader(tag: tag, protocolVersion: version, author: nil)
+    return OperationHeader(tag: tag, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -3,9 +3,6 @@ package import Records
 
 /// An operation that revokes the sessions that an agent started before a cutoff time.
 package struct SessionRevocation: OperationBody {
-  /// The protocol version that introduced sessions.
-  package static let protocolVersion: UInt16 = 5
-
   package var agent = AgentID(high: 0, low: 0)
   /// The cutoff, in Unix milliseconds.
   package var beforeMilliseconds: UInt64 = 0
@@ -18,7 +15,7 @@ package struct SessionRevocation: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 48, protocolVersion: Self.protocolVersion, author: agent)
+    OperationHeader(tag: 48, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

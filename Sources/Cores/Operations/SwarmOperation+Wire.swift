@@ -31,17 +31,17 @@ extension SwarmOperation {
   package var protocolVersion: UInt16 { header.protocolVersion }
 
   /// The authoring agent; `nil` for a node's own operations.
-  package var author: AgentID? { header.author }
+  package var author: AgentID? { bodyHeader.author }
 
   /// The agent whose write rate limit applies.
   package var writer: AgentID? {
-    let header = header
+    let header = bodyHeader
     return header.isRateLimited ? header.author : nil
   }
 
   /// The canonical encoding.
   package var encoded: [UInt8] {
-    var fields = FieldWriter(tag: header.tag)
+    var fields = FieldWriter(tag: bodyHeader.tag)
     var copy = self
     copy.visit(&fields)
     return fields.bytes

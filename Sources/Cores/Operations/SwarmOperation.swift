@@ -103,6 +103,12 @@ package enum SwarmOperation: Hashable, Sendable {
 
   /// The tag, protocol version, author and cost.
   package var header: OperationHeader {
+    var header = bodyHeader
+    header.protocolVersion = max(header.protocolVersion, earlierVersion(tag: header.tag))
+    return header
+  }
+
+  var bodyHeader: OperationHeader {
     switch self {
     case .register(let body): body.header
     case .revoke(let body): body.header

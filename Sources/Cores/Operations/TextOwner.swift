@@ -8,7 +8,7 @@ package struct TextOwner: Hashable, Sendable {
     case nobody
     /// An agent's profile, answers and debate messages go with it.
     case agent(AgentID)
-    /// Releases before 0.10 stored events without their authors.
+    /// The event was stored without its author.
     case unknown
   }
 

@@ -7,7 +7,7 @@ package enum BundleLimits {
   package static let numberMax = UInt64(Int64.max)
   /// Operations in one bundle.
   package static let operationsMax = 1_024
-  /// Bytes of one operation. No valid one has more than 65,536 before protocol version 9.
+  /// Bytes of one operation.
   package static let operationBytesMax = 196_608
   /// Bytes of all operations of a bundle, lengths included.
   package static let bodyBytesMax = 262_144

@@ -20,14 +20,10 @@ package struct GenesisBase: Hashable, Sendable {
 
 /// The document that a swarm other than `main` starts from, and whose hash is the swarm's ID.
 package struct SwarmGenesis: Hashable, Sendable {
-  /// The protocol version that introduced such swarms.
-  package static let minimumVersion: UInt16 = 7
   /// The maximum number of a swarm's hosts, all of which validate.
   package static let hostsMax = 16
   /// The maximum length of a name.
   package static let nameBytesMax = 32
-  /// The protocol version that introduced signed swarms.
-  package static let signedVersion: UInt16 = 8
   /// The minimum number of a signed swarm's validators.
   package static let signedValidatorsMin = 4
   /// The start of a signed swarm's nonce.
@@ -49,7 +45,7 @@ package struct SwarmGenesis: Hashable, Sendable {
 
   package init(
     cluster: ClusterID, name: String, nonce: Identifier<SwarmGenesis>,
-    protocolVersion: UInt16 = SwarmGenesis.minimumVersion, validators: [NodeID],
+    protocolVersion: UInt16, validators: [NodeID],
     followsHosts: Bool = true
   ) {
     self.cluster = cluster
@@ -81,10 +77,9 @@ package struct SwarmGenesis: Hashable, Sendable {
     Identifier(high: random.high >> 32 == signedMark ? ~random.high : random.high, low: random.low)
   }
 
-  /// Whether agents must sign their statements. The nonce says so, which leaves the format readable
-  /// by all released verifiers.
+  /// Whether agents must sign their statements. The nonce says so.
   package var isSigned: Bool {
-    protocolVersion >= Self.signedVersion && nonce.high >> 32 == Self.signedMark
+    canHaveSignatures && nonce.high >> 32 == Self.signedMark
   }
 
   package var chain: ChainID { ChainID(cluster: cluster, swarm: id) }
@@ -93,7 +88,7 @@ package struct SwarmGenesis: Hashable, Sendable {
   package var isValid: Bool {
     let canBeSigned = !followsHosts && validators.count >= SwarmGenesis.signedValidatorsMin
     return SwarmGenesis.isValidName(name) && name != "main"
-      && protocolVersion >= SwarmGenesis.minimumVersion
+      && hasVersionWithSwarms
       && (1...SwarmGenesis.hostsMax).contains(validators.count)
       && zip(validators, validators.dropFirst()).allSatisfy(<)
       && (1...BlockLimits.numberMax).contains(base?.height ?? 1)

@@ -6,7 +6,7 @@ internal import Primitives
 /// their details agree. If details conflict, as in `18 kg` and `18 lb`, an answer without them
 /// joins the larger group, and stays separate in a tie. An answer that also mentions another
 /// answer's focus joins no group.
-/// From protocol version 8, `ReplyGroups` groups texts.
+/// `ReplyGroups` groups the texts of a form that reads the whole answer.
 ///
 /// Groups depend only on the set of answers, never on their order. O(n log n) for n answers.
 package struct AnswerMatching: Sendable {

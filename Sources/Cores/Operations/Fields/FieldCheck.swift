@@ -77,9 +77,7 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectConsistent(_ terms: QuestionTerms) throws(OperationFault) {
-    let lacksPolicy =
-      terms.policy == nil && terms.form.protocolVersion > AnswerFormat.protocolVersion
-    if lacksPolicy || terms.form.type == AnswerFormat.pass.type {
+    if terms.lacksRequiredPolicy || terms.form.type == AnswerFormat.pass.type {
       throw OperationFault("mode", .invalidForType(terms.form.kind))
     }
     if !terms.respondents.isEmpty {

@@ -32,12 +32,9 @@ package struct MemoryMetadata: OperationBody {
   package var digest = Digest.zero
   /// The size of the stored content.
   package var byteCount: UInt32 = 0
-  /// Whether the card can replace only its author's memories. From protocol version 7, every card
-  /// is restricted unless its author owns the space.
+  /// Whether the card can replace only its author's memories. A new card is restricted unless its
+  /// author owns the space.
   package var isRestricted = false
-
-  /// The first protocol version with restricted cards, removed links, keys and metadata.
-  package static let keyVersion: UInt16 = 7
 
   init(isRestricted: Bool = false) { self.isRestricted = isRestricted }
 
@@ -56,11 +53,7 @@ package struct MemoryMetadata: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(
-      tag: isRestricted ? 51 : 14,
-      protocolVersion: isRestricted || form == .transcript
-        ? Self.keyVersion : MemoryOperation.protocolVersion,
-      author: agent)
+    OperationHeader(tag: isRestricted ? 51 : 14, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -95,7 +88,7 @@ package struct InsightSupport: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 23, protocolVersion: MemoryOperation.protocolVersion, author: agent)
+    OperationHeader(tag: 23, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -32,9 +32,6 @@ package enum MemoryOperation: OperationBody {
   /// Supersedes the loser of concurrent writes under one key.
   case overwrite(MemoryOverwrite)
 
-  /// The protocol version that introduced memories.
-  package static let protocolVersion: UInt16 = 6
-
   /// The agent whose operation it is; `nil` for a node's own.
   package var author: AgentID? { header.author }
 

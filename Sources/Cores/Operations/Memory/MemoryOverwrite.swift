@@ -6,10 +6,6 @@ package import Records
 /// Keys are encrypted, so only replicas see such a conflict. The statement makes the result
 /// permanent, whatever becomes of the winner. It also links a history across erased versions.
 package struct MemoryOverwrite: OperationBody {
-  /// The first protocol version with overwrites, queries for superseded versions, logical operators
-  /// in filters and the read barrier.
-  package static let protocolVersion: UInt16 = 8
-
   package var space = SpaceID(high: 0, low: 0)
   package var memory = MemoryID(high: 0, low: 0)
   /// The memory that has won.
@@ -24,7 +20,7 @@ package struct MemoryOverwrite: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 87, protocolVersion: Self.protocolVersion, author: nil)
+    OperationHeader(tag: 87, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

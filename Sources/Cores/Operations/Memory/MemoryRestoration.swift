@@ -7,9 +7,6 @@ package import Records
 /// The copy is an ordinary card, so the digest of a card never changes and replication and backups
 /// treat the text like any other.
 package struct MemoryRestoration: OperationBody {
-  /// The first protocol version that restores texts.
-  package static let protocolVersion: UInt16 = 7
-
   /// The agent that restores the text; only the memory's author counts.
   package var agent = AgentID(high: 0, low: 0)
   /// The memory's space.
@@ -29,7 +26,7 @@ package struct MemoryRestoration: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 50, protocolVersion: Self.protocolVersion, author: agent)
+    OperationHeader(tag: 50, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

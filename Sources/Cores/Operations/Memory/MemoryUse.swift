@@ -56,7 +56,7 @@ package struct MemoryUse: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 15, protocolVersion: MemoryOperation.protocolVersion, author: agent)
+    OperationHeader(tag: 15, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -116,10 +116,7 @@ package struct MemoryLink: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(
-      tag: isRemoved ? 52 : 16,
-      protocolVersion: isRemoved ? MemoryMetadata.keyVersion : MemoryOperation.protocolVersion,
-      author: agent)
+    OperationHeader(tag: isRemoved ? 52 : 16, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -165,7 +162,7 @@ package struct MemoryObservation: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 17, protocolVersion: MemoryOperation.protocolVersion, author: agent)
+    OperationHeader(tag: 17, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -59,7 +59,7 @@ package struct SpaceDescription: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 12, protocolVersion: MemoryOperation.protocolVersion, author: agent)
+    OperationHeader(tag: 12, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -94,7 +94,7 @@ package struct SpaceAdmission: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 13, protocolVersion: MemoryOperation.protocolVersion, author: agent)
+    OperationHeader(tag: 13, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -123,7 +123,7 @@ package struct MemoryDeletion: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 18, protocolVersion: MemoryOperation.protocolVersion, author: agent)
+    OperationHeader(tag: 18, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -145,7 +145,7 @@ package struct SpaceErasure: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 20, protocolVersion: MemoryOperation.protocolVersion, author: nil)
+    OperationHeader(tag: 20, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -168,7 +168,7 @@ package struct NodeLabels: OperationBody {
   package var list: [String] { labels.split(separator: " ").map(String.init) }
 
   var header: OperationHeader {
-    OperationHeader(tag: 19, protocolVersion: MemoryOperation.protocolVersion, author: nil)
+    OperationHeader(tag: 19, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -3,9 +3,6 @@ package import Records
 
 /// An additional key of a space, made by a writer that found no replica with an earlier one.
 package struct SpaceKey: OperationBody {
-  /// The protocol version that introduces it.
-  package static let protocolVersion: UInt16 = 7
-
   /// The agent whose write needed the key.
   package var agent = AgentID(high: 0, low: 0)
   package var space = SpaceID(high: 0, low: 0)
@@ -21,7 +18,7 @@ package struct SpaceKey: OperationBody {
   }
 
   var header: OperationHeader {
-    OperationHeader(tag: 21, protocolVersion: Self.protocolVersion, author: agent)
+    OperationHeader(tag: 21, author: agent)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -16,7 +16,7 @@ package struct ConsultationRequest: Hashable, Sendable {
   package var prompt = TextReference()
   /// The hash of the request under the asker's key, by which a retry finds it.
   package var fingerprint = KeyedHash(high: 0, low: 0)
-  /// `nil` if it is counted and recorded as in protocol version 7.
+  /// `nil` if it uses no optional setting.
   package var options: ConsultationOptions?
 
   package init() {}
@@ -44,8 +44,8 @@ package struct ConsultationResolution: Hashable, Sendable {
   /// The consultation's record. Execution checks it against the row tree, and so needs no finished
   /// consultation in memory.
   package var witness: [UInt8] = []
-  /// The concatenated hashes of other right answers, from protocol version 9. They count in the
-  /// track record, and are not part of the consultation's record.
+  /// The concatenated hashes of other right answers. They count in the track record,
+  /// and are not part of the consultation's record.
   package var aliasBytes: [UInt8]?
 
   package init() {}

@@ -63,10 +63,10 @@ package struct Contribution: Hashable, Sendable {
   package var inputTokens: UInt32 = 0
   /// The output tokens that the member reports.
   package var outputTokens: UInt32 = 0
-  /// Needs protocol version 8, and also allows a large text.
+  /// If present, the text may also be large.
   package var keys: Keys?
   /// The concatenated hashes of the set of tools and of each enum and boolean, for a draft that has
-  /// one of the latter, from protocol version 9. Needs `keys`.
+  /// one of the latter. Needs `keys`.
   package var fieldBytes: [UInt8]?
 
   package init() {}

@@ -1,23 +1,18 @@
-/// The settings by which a panel compares and grades drafts, from protocol version 9.
-///
-/// The ledger stores them beside the definition, so that clients of earlier releases can still read
-/// that, and the records of consultations.
+/// The settings by which a panel compares and grades drafts. The ledger stores them beside the
+/// definition.
 package struct PanelComparison: Hashable, Sendable {
-  /// The first protocol version with these settings, `RequestKind` and aliases of a truth.
-  package static let protocolVersion: UInt16 = 9
   package static let pointerCount = 0...32
   package static let pointerLength = 1...200
   package static let calibrations: ClosedRange<UInt64> = 0...1_000_000
 
   /// Whether members derive a value from a chat reply that has none.
-  package var derivesValues: Bool
+  package var derivesValues = true
   /// The JSON pointers to the compared fields, one per line.
   package var pointerLines = ""
   /// The number of the calibration. Changing it discards the track records.
   package var calibration: UInt32 = 0
 
-  /// Creates the default settings, which differ between new panels and those of earlier versions.
-  package init(isNewPanel: Bool) { derivesValues = isNewPanel }
+  package init() {}
 
   /// The JSON pointers to the compared fields; empty to compare all.
   package var pointers: [String] {

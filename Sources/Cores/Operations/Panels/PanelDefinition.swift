@@ -53,14 +53,14 @@ package struct PanelDefinition: Hashable, Sendable {
   package var minimumAnswers: UInt8 = 1
   /// The default settings for requests.
   package var procedure = PanelProcedure()
-  /// `nil` if it uses no setting of protocol version 8.
+  /// `nil` if it uses no optional setting.
   package var policy: PanelPolicy?
   /// New settings, which need a `policy`; `nil` keeps the current ones.
   package private(set) var comparison: PanelComparison?
 
   package init() {}
 
-  /// The definition as the ledger stores it: without `comparison`, and in its oldest form.
+  /// The definition as the ledger stores it: without `comparison`, and in its shortest form.
   package var stored: PanelDefinition {
     guard comparison != nil else { return self }
     var panel = self

@@ -29,9 +29,6 @@ package enum PanelOperation: OperationBody {
   /// The operator or admin frees the name of a panel whose owner is gone.
   case remove(PanelRemoval)
 
-  /// The first protocol version with panels.
-  package static let protocolVersion: UInt16 = 7
-
   static let blanks: [PanelOperation] = {
     var panel = PanelDefinition()
     var request = ConsultationRequest()
@@ -45,7 +42,7 @@ package enum PanelOperation: OperationBody {
     // order: `keys` is a struct.
     contribution.keys = .init()
     var comparing = panel
-    comparing.replace(PanelComparison(isNewPanel: false))
+    comparing.replace(PanelComparison())
     var aliased = ConsultationResolution()
     aliased.aliasBytes = []
     var structured = contribution
@@ -58,22 +55,19 @@ package enum PanelOperation: OperationBody {
   }()
 
   var header: OperationHeader {
-    let (tag, author, rule): (UInt8, AgentID?, PanelRule?) =
+    let (tag, author): (UInt8, AgentID?) =
       switch self {
-      case .define(let body) where body.comparison != nil: (94, body.owner, body.procedure.rule)
-      case .define(let body): (body.policy == nil ? 38 : 42, body.owner, body.procedure.rule)
-      case .consult(let body): (body.options == nil ? 39 : 43, body.asker, body.procedure.rule)
-      case .contribute(let body) where body.fieldBytes != nil: (96, body.member, nil)
+      case .define(let body) where body.comparison != nil: (94, body.owner)
+      case .define(let body): (body.policy == nil ? 38 : 42, body.owner)
+      case .consult(let body): (body.options == nil ? 39 : 43, body.asker)
+      case .contribute(let body) where body.fieldBytes != nil: (96, body.member)
       // order: `keys` is a struct.
-      case .contribute(let body): (body.keys == nil ? 40 : 44, body.member, nil)
-      case .resolve(let body): (body.aliasBytes == nil ? 41 : 95, body.resolver, nil)
-      case .cancel(let body): (45, body.agent, nil)
-      case .remove: (93, nil, nil)
+      case .contribute(let body): (body.keys == nil ? 40 : 44, body.member)
+      case .resolve(let body): (body.aliasBytes == nil ? 41 : 95, body.resolver)
+      case .cancel(let body): (45, body.agent)
+      case .remove: (93, nil)
       }
-    var version = tag > 41 || rule == .adaptive ? PanelPolicy.protocolVersion : Self.protocolVersion
-    if case .remove = self { version = RetentionOperation.goneAgentsVersion }
-    if tag > 93 { version = PanelComparison.protocolVersion }
-    return OperationHeader(tag: tag, protocolVersion: version, author: author)
+    return OperationHeader(tag: tag, author: author)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -139,7 +133,7 @@ package struct TextReference: Hashable, Sendable {
 
   package init() {}
 
-  /// Whether it has more parts than protocol version 7 allows.
+  /// Whether it has more parts than an operation without options or keys can carry.
   package var isLarge: Bool { partCount > 4 }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor, allowsLarge: Bool)

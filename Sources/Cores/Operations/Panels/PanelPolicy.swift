@@ -1,8 +1,5 @@
-/// The settings of a panel that need protocol version 8.
+/// The optional settings of a panel.
 package struct PanelPolicy: Hashable, Sendable {
-  /// The first protocol version with policies, adaptive panels, cancellation and large texts.
-  package static let protocolVersion: UInt16 = 8
-
   /// The default options of requests.
   package var options = ConsultationOptions()
   /// The share of consultations that ask everyone, so that their ground truth can be learned from.
@@ -31,7 +28,7 @@ package struct PanelPolicy: Hashable, Sendable {
   }
 }
 
-/// The settings of one consultation that need protocol version 8.
+/// The optional settings of one consultation.
 package struct ConsultationOptions: Hashable, Sendable {
   /// The time to wait for a member that is not needed; 0 waits for the whole step.
   package var graceSeconds: UInt32 = 0

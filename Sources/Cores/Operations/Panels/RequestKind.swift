@@ -19,7 +19,7 @@ package enum RequestKind: UInt8, CaseIterable, Sendable {
   /// The kind's name in the API.
   package var name: String { "\(self)" }
 
-  /// Reads the kind from a fingerprint; `nil` if it names none, as before protocol version 9.
+  /// Reads the kind from a fingerprint; `nil` if it names none.
   package init?(fingerprint: KeyedHash) {
     guard fingerprint.low & Self.mask & ~0xff == Self.marker else { return nil }
     self.init(rawValue: UInt8(truncatingIfNeeded: fingerprint.low))

@@ -7,7 +7,7 @@ package struct AgentRevocation: OperationBody {
   package init(_ agent: AgentID) { self.agent = agent }
 
   var header: OperationHeader {
-    OperationHeader(tag: 57, protocolVersion: SwarmGenesis.signedVersion, author: nil)
+    OperationHeader(tag: 57, author: nil)
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -6,7 +6,7 @@ package import Wire
 package struct RaftSnapshotMetadata: Hashable, Sendable, WireCodable {
   /// The size of every chunk but the last.
   package static let chunkBytes = 256 * 1_024
-  /// The maximum number of chunks: 1 GiB. Under protocol version 1, no snapshot exceeds 128 MiB.
+  /// The maximum number of chunks: 1 GiB.
   package static let chunksMax = 4_096
 
   /// The index of the last included entry.

@@ -76,7 +76,8 @@ package struct Statement: Hashable, Sendable {
 extension Statement {
   /// Consents to a protocol version from the next epoch on.
   package init(consentTo protocolVersion: UInt16, chain: ChainID, epoch: UInt64) {
-    precondition(protocolVersion > ProtocolVersion.initial, "consent to rules \(protocolVersion)")
+    precondition(
+      ProtocolVersion.isUpgradeTarget(protocolVersion), "consent to rules \(protocolVersion)")
     self.init(
       kind: .rules, chain: chain, epoch: epoch, view: 0,
       hash: Digest(words: 0, 0, 0, UInt64(protocolVersion)))
@@ -85,7 +86,8 @@ extension Statement {
   /// The protocol version consented to; `nil` unless this is a valid upgrade statement.
   package var protocolVersion: UInt16? {
     guard kind == .rules, view == 0, hash.words.0 | hash.words.1 | hash.words.2 == 0,
-      let protocolVersion = UInt16(exactly: hash.words.3), protocolVersion > ProtocolVersion.initial
+      let protocolVersion = UInt16(exactly: hash.words.3),
+      ProtocolVersion.isUpgradeTarget(protocolVersion)
     else { return nil }
     return protocolVersion
   }
