@@ -123,7 +123,7 @@ extension ControlCoder {
   }
 
   /// Codes an owner as the byte 0 and its id, before a number that is never 0. Nothing is written
-  /// without an owner, which preserves the encoding of earlier releases.
+  /// without an owner.
   mutating func ownerPrefix(_ owner: AgentID?, _ span: borrowing RawSpan) throws(Failure)
     -> AgentID?
   {

@@ -56,8 +56,8 @@ extension ControlMember: ControlCoded {
   }
 }
 
-/// Settings are encoded as a count followed by tag-value pairs in tag order. Settings that every
-/// release knows are always written, later ones only if they differ from their defaults. Backup
+/// Settings are encoded as a count followed by tag-value pairs in tag order. The mandatory settings
+/// are always written, the others only if they differ from their defaults. Backup
 /// recipients come last.
 extension ControlSettings: WireCodable {
   private static let mandatory: [ControlSetting] = [.votersMax, .egressBytesPerSecond]

@@ -20,7 +20,7 @@ package enum ControlLimits {
   package static let webhookURLBytes = 2_048
   /// Topics of a webhook.
   package static let webhookTopicsMax = 16
-  /// Event types that a webhook subscribes to. Before protocol version 7 there are fewer than 16.
+  /// Event types that a webhook subscribes to.
   package static let webhookTypesMax = 32
   /// Bytes of the name of a topic or type.
   package static let webhookNameBytes = 64
@@ -67,7 +67,7 @@ package struct ControlBounds: Hashable, Sendable {
   package var suspensions = 100_000
   /// The sum of the swarms' key-value quotas; beyond: `tooManySwarms`.
   package var scopeBytes = 64 * 1_024 * 1_024
-  /// Open messages to one swarm, from protocol version 8 per source; beyond: `queueFull`.
+  /// Open messages to one swarm, per source; beyond: `queueFull`.
   package var messagesPerSwarm = 10_000
   /// Bytes of all messages; beyond, finished ones are evicted, and then: `queueFull`.
   package var queueBytes = 16 * 1_024 * 1_024
@@ -77,10 +77,10 @@ package struct ControlBounds: Hashable, Sendable {
   package var resultsPerSession = 4_096
   /// Results that all sessions keep; beyond, the least recently used session is evicted.
   package var results = 262_144
-  /// Results cached by idempotency key in protocol version 1; beyond, the oldest is evicted.
+  /// The same as `idempotencyKeys` for a state that retains none; beyond, the oldest is evicted.
   package var legacyIdempotencyKeys = 16_384
-  /// Results cached by idempotency key from protocol version 2 on, which stay until a command
-  /// prunes them; beyond: `tooManyNames`.
+  /// Results cached by idempotency key, which stay until a command prunes them;
+  /// beyond: `tooManyNames`.
   package var idempotencyKeys = 262_144
   /// Events in the history; beyond, the oldest revisions are compacted.
   package var historyEvents = 65_536

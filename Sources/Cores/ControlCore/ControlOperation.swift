@@ -45,17 +45,16 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case failureTolerance = 18
   /// Whether retention covers only questions, or all history.
   case retentionScope = 19
-  /// Whether a match that ignores words can make a consensus.
+  /// A value that stored commands and snapshots contain. It has no effect.
   case matching = 20
 
   /// The settings that each swarm has for itself.
   package static let perSwarm: [ControlSetting] = [
     .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
-    .matching,
   ]
 
   /// The settings that clients may read and change.
-  package static let clientVisible = allCases.filter { $0 != .rules }
+  package static let clientVisible = allCases.filter { $0 != .rules && $0 != .matching }
 
   /// The setting's name in the API.
   package var name: String {
@@ -79,25 +78,21 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   package var valueNames: [String]? {
     switch self {
     case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .swarmsMax, .retentionSeconds,
-      .failureTolerance:
+      .failureTolerance, .matching:
       nil
     case .registration: ["open", "operator"]
     case .reads: ["open", "token"]
     case .ownership: ["shared", "owned"]
     case .retentionScope: ["questions", "all"]
-    case .matching: ["lenient", "strict"]
     }
   }
 
   /// The protocol version that introduced the setting.
   package var requiredVersion: UInt16 {
     switch self {
-    case .votersMax, .egressBytesPerSecond, .rules: ProtocolVersion.initial
-    case .writesPerMinute: 4
-    case .matching: 9
-    case .failureTolerance, .retentionScope: ChangeTerms.protocolVersion
-    case .swarmsMax, .retentionSeconds: SwarmGenesis.minimumVersion
-    case .registration, .reads, .ownership: ControlOperation.accessVersion
+    case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .registration, .reads,
+      .ownership, .swarmsMax, .retentionSeconds, .failureTolerance, .retentionScope, .matching:
+      earlierVersion
     }
   }
 
@@ -121,7 +116,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .failureTolerance: 1
     case .swarmsMax: UInt64(ControlLimits.swarmsMax)
     case .egressBytesPerSecond: 25_000_000
-    case .rules: UInt64(ProtocolVersion.initial)
+    case .rules: range.lowerBound
     case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
       .matching:
       0
@@ -197,25 +192,20 @@ package enum ControlOperation: Hashable, Sendable {
   /// Updates a membership change, or the access policy.
   indirect case member(MemberCommand)
 
-  /// The protocol version that must be active before the operation is proposed.
+  /// The protocol version that must be active before the operation is proposed. A new operation
+  /// declares it here.
   package var requiredVersion: UInt16 {
     switch self {
     case .setSetting(.rules, let value): UInt16(clamping: value)
     case .setSetting(let setting, _): setting.requiredVersion
+    case .asAgent(_, let operation), .inSwarm(_, let operation):
+      max(earlierVersion, operation.requiredVersion)
     case .put, .delete, .grantLease, .renewLease, .revokeLease, .expireLease, .acquireLock,
-      .cancelWait, .releaseLock, .setMember, .removeMember, .restoreMember:
-      ProtocolVersion.initial
-    case .awaitLock, .endWait, .pruneIdempotency: 2
-    case .setWebhook, .deleteWebhook, .updateWebhooks: WebhookSpec.protocolVersion
-    case .member(let command): command.requiredVersion
-    case .setBackupRecipients: RecipientSetting.protocolVersion
-    case .setSuspension: ControlOperation.accessVersion
-    case .asAgent(_, let operation): max(ControlOperation.accessVersion, operation.requiredVersion)
-    case .inSwarm(_, let operation): max(SwarmGenesis.minimumVersion, operation.requiredVersion)
-    case .swarm(_, .cancelTermination), .swarm(_, .setReplicas), .swarm(_, .requeue),
-      .swarm(_, .extend), .swarm(_, .revive), .swarm(_, .cancel):
-      SwarmCommand.recoveryVersion
-    case .createSwarm, .swarm, .expireSwarmTimers: SwarmGenesis.minimumVersion
+      .cancelWait, .releaseLock, .setMember, .removeMember, .restoreMember, .awaitLock, .endWait,
+      .pruneIdempotency, .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients,
+      .setSuspension, .createSwarm, .swarm, .expireSwarmTimers, .member(.begin), .member(.enroll),
+      .member(.advance), .member(.declareLost), .member(.setPolicy), .member(.admit):
+      earlierVersion
     }
   }
 }

@@ -66,7 +66,7 @@ package struct ControlEntry: Hashable, Sendable {
   package let created: UInt64
   /// The lease that it is attached to.
   package let lease: LeaseID?
-  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  /// The agent that created it; `nil` for the operator, or if none was recorded.
   package let owner: AgentID?
 
   package init(
@@ -91,7 +91,7 @@ package struct ControlLease: Hashable, Sendable {
   package let renewals: UInt64
   /// The number of attached keys, plus locks that it holds or waits for.
   package let attachments: UInt32
-  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  /// The agent that created it; `nil` for the operator, or if none was recorded.
   package let owner: AgentID?
 
   package init(
@@ -166,15 +166,12 @@ package struct ControlSettings: Hashable, Sendable {
     return settings
   }
 
-  /// Turns on what new swarms of a protocol version have, and upgraded ones lack.
-  mutating func adoptDefaults(ofVersion version: UInt64) {
-    if version >= ControlSetting.matching.requiredVersion { matching = 1 }
-  }
-
   /// Whether `protocolVersion` has every setting that differs from its default.
   var areSupported: Bool {
-    let recipientsVersion = backupRecipients.isEmpty ? [] : [RecipientSetting.protocolVersion]
-    let versions = ControlSetting.allCases.filter(isOn).map(\.requiredVersion) + recipientsVersion
+    var versions = ControlSetting.allCases.filter(isOn).map(\.requiredVersion)
+    if !backupRecipients.isEmpty {
+      versions.append(ControlOperation.setBackupRecipients(backupRecipients).requiredVersion)
+    }
     return versions.allSatisfy { UInt64($0) <= protocolVersion }
   }
 

@@ -9,7 +9,7 @@ struct KeyRecord: Sendable {
   var created: UInt64
   /// The lease that it is attached to.
   var lease: LeaseID?
-  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  /// The agent that created it; `nil` for the operator, or if none was recorded.
   let owner: AgentID?
 }
 
@@ -18,7 +18,7 @@ struct LeaseRecord: Sendable {
   let ttlMilliseconds: UInt32
   var renewals: UInt64 = 0
   var attachmentCount = 0
-  /// The agent that created it; `nil` for the operator, and before protocol version 7.
+  /// The agent that created it; `nil` for the operator, or if none was recorded.
   let owner: AgentID?
 }
 

@@ -39,9 +39,6 @@ extension ControlState {
 }
 
 extension ControlOperation {
-  /// The protocol version that introduced access control.
-  package static let accessVersion: UInt16 = 7
-
   /// The key and the lease that the operation changes or uses; `nil` unless it is one that
   /// `asAgent` accepts. A lock belongs to the owner of the lease that holds it.
   package var subjects: (key: ControlName?, lease: LeaseID?)? {

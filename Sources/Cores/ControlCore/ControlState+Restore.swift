@@ -19,7 +19,7 @@ extension ControlState {
   init(
     decoding bytes: [UInt8], through index: UInt64, bounds: ControlBounds, founders: [NodeID]
   ) throws(WireError) {
-    self.init(bounds: bounds, founders: founders)
+    self.init(bounds: bounds, founders: founders, protocolVersion: ProtocolVersion.latest)
     var cursor = WireCursor()
     let span = bytes.span.bytes
     let format = try cursor.readUInt8(span)
@@ -27,11 +27,7 @@ extension ControlState {
     appliedIndex = try cursor.readVariable(span, limit: index)
     revision = try cursor.readVariable(span, limit: appliedIndex)
     settings = try ControlSettings(from: span, at: &cursor)
-    let requiredVersion = format >= 4 ? ControlOperation.accessVersion : WebhookSpec.protocolVersion
-    guard format > 2 ? settings.protocolVersion >= UInt64(requiredVersion) : format == self.format
-    else {
-      throw .notCanonical
-    }
+    guard supports(format: format) else { throw .notCanonical }
     try readMembers(span, &cursor)
     try readLeases(span, &cursor)
     try readKeys(span, &cursor)
@@ -199,7 +195,7 @@ extension ControlState {
   }
 
   private func checked(owner: AgentID?) throws(WireError) -> AgentID? {
-    guard owner == nil || settings.protocolVersion >= UInt64(ControlOperation.accessVersion) else {
+    guard owner == nil || supportsAccessControl else {
       throw .invalid("an owner that the protocol version lacks")
     }
     return owner

@@ -2,8 +2,8 @@ internal import Crypto
 package import Primitives
 internal import Wire
 
-/// The snapshot encoding: a format byte, then the sections in the order written here. Format 2,
-/// used from protocol version 2, adds wait timeouts and the log index of each idempotency key.
+/// The snapshot encoding: a format byte, then the sections in the order written here. Format 2
+/// adds wait timeouts and the log index of each idempotency key.
 /// Format 3 appends webhooks; a state without any uses format 1 or 2. Format 4 appends suspended
 /// agents, and allows an empty list of webhooks. Format 5 appends swarms and their messages. Format
 /// 6 appends their intended sizes, and tombstones.
@@ -25,7 +25,7 @@ extension ControlState {
     if !swarmTable.isEmpty { return ControlState.swarmsFormat }
     if !suspensions.isEmpty { return 4 }
     if !webhookTable.isEmpty { return 3 }
-    return settings.protocolVersion >= 2 ? 2 : 1
+    return lowestFormat
   }
 
   /// The canonical encoding. O(state size), so call it on a copy, on another thread.

@@ -12,12 +12,16 @@ extension ControlState {
   ///   - indexGap: more commands than the old cluster can have applied after this state, so that
   ///     every version and token it issued is below those of the new cluster.
   ///   - cursor: the cursor at which webhooks resume.
+  ///   - protocolVersion: the version in the new cluster's genesis. The state's version never
+  ///     decreases, and is at least the floor.
   /// - Returns: a state with no reference to the old nodes.
   package func successor(
-    founders: [NodeID], indexGap: UInt64, webhookCursor cursor: String
+    founders: [NodeID], indexGap: UInt64, webhookCursor cursor: String, protocolVersion: UInt16
   ) -> ControlState {
-    var next = ControlState(bounds: bounds, founders: founders)
+    var next = emptied(founders: founders)
     next.settings = settings.restored
+    next.settings[.rules] = max(
+      settings.protocolVersion, UInt64(max(protocolVersion, ProtocolVersion.floor)))
     next.suspensions = suspensions
     next.appliedIndex = appliedIndex + indexGap
     next.revision = next.appliedIndex
@@ -43,13 +47,12 @@ extension ControlState {
   package mutating func add(
     _ swarms: [(plan: SwarmPlan, original: ArchivedSwarm)], isCopy: Bool
   ) throws(SuccessionRefusal) {
-    guard !swarms.isEmpty else { return }
-    // Only this release can open the new data.
-    _ = bootstrap(.setSetting(.rules, value: UInt64(ProtocolVersion.latest)))
+    guard let version = swarms.map(\.plan.genesis.protocolVersion).max() else { return }
+    _ = bootstrap(.setSetting(.rules, value: max(settings.protocolVersion, UInt64(version))))
     _ = bootstrap(.setSetting(.swarmsMax, value: max(settings[.swarmsMax], UInt64(swarms.count))))
     for (plan, original) in swarms {
       try bootstrap([.createSwarm(plan)], for: plan)
-      try bootstrap(original.scopeOperations(for: revision, in: self, isCopy: isCopy), for: plan)
+      try bootstrap(original.scopeOperations(for: revision, isCopy: isCopy), for: plan)
     }
     let newestFirst = swarms.sorted { $0.original.state.revision > $1.original.state.revision }
     var linked: [String] = []

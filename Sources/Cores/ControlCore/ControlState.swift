@@ -76,10 +76,10 @@ package struct ControlState: Sendable {
   /// Not replicated state: it is empty after a restore.
   var history = EventHistory(floor: 0)
 
-  /// Creates the initial state. Clusters start at the first protocol version; tests may choose any.
+  /// Creates the initial state. A log must be replayed from the version that its genesis names.
   package init(
     bounds: ControlBounds = .standard, founders: [NodeID] = [],
-    protocolVersion: UInt16 = ProtocolVersion.initial
+    protocolVersion: UInt16
   ) {
     precondition(
       bounds.sessions > 0 && 0 < bounds.resultsPerSession
@@ -89,6 +89,14 @@ package struct ControlState: Sendable {
     self.founders = founders
     voterCount = founders.count
     settings.protocolVersion = UInt64(protocolVersion)
+  }
+
+  /// Returns an initial state with the same bounds and settings.
+  func emptied(founders: [NodeID]) -> ControlState {
+    var state = ControlState(
+      bounds: bounds, founders: founders, protocolVersion: UInt16(settings.protocolVersion))
+    state.settings = settings
+    return state
   }
 
   /// Applies the command committed at `index`, which must exceed `appliedIndex`, and appends
@@ -146,18 +154,8 @@ package struct ControlState: Sendable {
   package func allows(_ operation: ControlOperation) -> Bool {
     // Every member supports the command that raises the protocol version.
     if case .setSetting(.rules, _) = operation { return true }
-    // Release 0.9 applied this command under version 7, and a replay of its log must agree.
-    if case .inSwarm(_, .setSetting(.retentionScope, _)) = operation {
-      return UInt64(SwarmGenesis.minimumVersion) <= settings.protocolVersion
-    }
     return UInt64(operation.requiredVersion) <= settings.protocolVersion
-  }
-
-  /// Whether idempotency keys are retained until a command expires them.
-  var retainsIdempotencyKeys: Bool { settings.protocolVersion >= 2 }
-
-  var idempotencyKeysMax: Int {
-    retainsIdempotencyKeys ? bounds.idempotencyKeys : bounds.legacyIdempotencyKeys
+      || wasAppliedEarly(operation)
   }
 
   /// The log index of the oldest stored idempotency key, if any.

@@ -9,7 +9,7 @@ struct IdempotencyTable: Sendable {
     /// The hash of the operation.
     let operation: Digest
     let result: ControlResult
-    /// The log index at which it was applied; 0 under protocol version 1.
+    /// The log index at which it was applied; 0 unless the state `retainsIdempotencyKeys`.
     let index: UInt64
     /// The entry's key in `order`.
     let ordinal: UInt64

@@ -6,8 +6,6 @@ internal import Wire
 package enum RecipientSetting {
   /// The name in the API.
   package static let name = "backupRecipients"
-  /// The protocol version that introduced the setting.
-  package static let protocolVersion: UInt16 = 7
   /// The maximum number of recipients.
   package static let countMax = 16
   /// Its tag among the settings of a snapshot.

@@ -94,7 +94,7 @@ extension ControlState {
 
   private func memberBehindNAT(admittedBy change: MemberChange) -> NodeID? {
     // A join token has the flag only because it has no address to check.
-    guard settings.protocolVersion >= ChangeTerms.groupVersion, change.terms.isBehindNAT,
+    guard avoidsMembersBehindNAT, change.terms.isBehindNAT,
       !change.isJoinToken, let node = change.enrollment?.node, !isRemoved(node)
     else { return nil }
     return node

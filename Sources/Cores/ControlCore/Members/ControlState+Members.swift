@@ -69,10 +69,7 @@ extension ControlState {
     }
     if settings[setting] == value { return .unchanged }
     advance()
-    // A new cluster goes from the initial version straight to that of its nodes.
-    if setting == .rules, settings.protocolVersion == ProtocolVersion.initial {
-      settings.adoptDefaults(ofVersion: value)
-    }
+    if setting == .rules { settings.adoptEarlierDefaults(risingTo: value) }
     settings[setting] = value
     notices.append(.settingChanged(setting, value: value))
     return .settingChanged

@@ -31,10 +31,6 @@ package struct ChangeTerms: Hashable, Sendable {
     }
   }
 
-  /// The protocol version that introduced membership changes and access policies.
-  package static let protocolVersion: UInt16 = 8
-  /// The protocol version that introduced group invitations, and placement that avoids NAT.
-  package static let groupVersion: UInt16 = 9
   package static let textBytesMax = 128
   package static let capacityMax = 256
 

@@ -16,15 +16,6 @@ package enum MemberCommand: Hashable, Sendable {
   case setPolicy(AccessPolicy)
   /// Uses a group invitation.
   case admit(GroupAdmission)
-
-  /// The protocol version that must be active before the command is proposed.
-  var requiredVersion: UInt16 {
-    switch self {
-    case .begin(let change) where change.terms.kind == .group: ChangeTerms.groupVersion
-    case .admit: ChangeTerms.groupVersion
-    case .begin, .enroll, .advance, .declareLost, .setPolicy: ChangeTerms.protocolVersion
-    }
-  }
 }
 
 /// The reason for rejecting a `MemberCommand`.

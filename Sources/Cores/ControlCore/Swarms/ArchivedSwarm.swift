@@ -21,7 +21,7 @@ package struct ArchivedSwarm: Sendable {
   package init(defaultsFor genesis: SwarmGenesis, hostMemoryBytes: UInt64) {
     var settings = SwarmSettings(.development, hostMemoryBytes: hostMemoryBytes)
     settings[.maxAgents] = 0
-    var state = ControlState(protocolVersion: max(genesis.protocolVersion, ProtocolVersion.latest))
+    var state = ControlState(protocolVersion: max(genesis.protocolVersion, ProtocolVersion.floor))
     _ = state.bootstrap(.createSwarm(SwarmPlan(genesis, settings, adminDigest: .zero)))
     record = state.swarms[0]
     self.state = state
@@ -34,10 +34,8 @@ package struct ArchivedSwarm: Sendable {
   package var scope: ControlState { state.scope(record.number) }
 
   /// Returns the operations that fill a restored swarm's scope. Leases end. A copy's webhooks are
-  /// paused, or omitted if the protocol version cannot pause them.
-  package func scopeOperations(for number: SwarmNumber, in target: ControlState, isCopy: Bool)
-    -> [ControlOperation]
-  {
+  /// paused.
+  package func scopeOperations(for number: SwarmNumber, isCopy: Bool) -> [ControlOperation] {
     let scope = scope
     var operations: [ControlOperation] = []
     for (key, record) in scope.keyTable where record.lease == nil {
@@ -46,20 +44,14 @@ package struct ArchivedSwarm: Sendable {
     }
     for webhook in scope.webhooks {
       let isPaused = isCopy || !webhook.isOpen
-      guard !isPaused || target.supportsRecovery else { continue }
       operations.append(
         .setWebhook(webhook.spec, after: isPaused ? Webhook.pausedCursor : Webhook.originCursor))
     }
     operations += scope.suspendedAgents.map { .setSuspension($0, isSuspended: true) }
     let settings = scope.settings.restored
-    for setting in ControlSetting.perSwarm {
-      let operation = ControlOperation.setSetting(setting, value: settings[setting])
-      // A cluster that lacks a setting already behaves as its default says.
-      if settings.isOn(setting) || target.allows(operation) { operations.append(operation) }
-    }
+    operations += ControlSetting.perSwarm.map { .setSetting($0, value: settings[$0]) }
     let size = ControlOperation.swarm(number, .setReplicas(UInt64(record.intendedHosts)))
-    return operations.map { .inSwarm(number, $0) }
-      + (target.supportsRecovery && !isCopy ? [size] : [])
+    return operations.map { .inSwarm(number, $0) } + (isCopy ? [] : [size])
   }
 
   /// Returns the peers that `target` lacks. An unrelated swarm of the same name is no peer.

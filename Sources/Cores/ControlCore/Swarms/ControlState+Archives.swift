@@ -7,9 +7,6 @@ extension ControlState {
   static let tombstonesMax = 1_024
   private static let lastStatesMax = 4
 
-  /// Whether `SwarmCommand.recoveryVersion` is active.
-  package var supportsRecovery: Bool { settings.protocolVersion >= SwarmCommand.recoveryVersion }
-
   /// Returns the swarm with a genesis.
   package func swarm(_ genesis: SwarmGenesis) -> SwarmRecord? {
     swarmTable.first(where: { $0.value.genesis == genesis })?.value
@@ -45,8 +42,8 @@ extension ControlState {
   /// Returns the part of the state that belongs in a backup. That of a swarm has its scope, its
   /// open messages and stubs of its peers. That of `main`, for `nil`, has stubs of all swarms.
   package func archived(for number: SwarmNumber?) -> ControlState {
-    var part = number == nil ? self : ControlState(bounds: bounds, founders: founders)
-    (part.revision, part.appliedIndex, part.settings) = (revision, appliedIndex, settings)
+    var part = number == nil ? self : emptied(founders: founders)
+    (part.revision, part.appliedIndex) = (revision, appliedIndex)
     (part.swarmTable, part.scopes, part.queue) = (ChunkedMap(), ChunkedMap(), MessageQueue())
     let subject = number.flatMap(swarm)
     for var stub in swarms {

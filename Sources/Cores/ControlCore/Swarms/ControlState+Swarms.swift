@@ -57,7 +57,7 @@ extension ControlState {
     let (number, nodes) = (revision + 1, plan.genesis.validators)
     guard nodes.allSatisfy({ mayHost($0) }) else { throw .ineligibleHost }
     var scope = newScope(for: plan)
-    scope.settings.adoptDefaults(ofVersion: settings.protocolVersion)
+    scope.settings.adoptEarlierDefaults(ofVersion: settings.protocolVersion)
     scopes[number] = scope
     return store(
       SwarmRecord(

@@ -41,10 +41,6 @@ package enum SwarmCommand: Hashable, Sendable {
   /// Withdraws a message that the swarm has sent.
   case cancel(UInt64, at: UInt64)
 
-  /// The protocol version that introduced the last six commands, queue quotas, tombstones, paused
-  /// webhooks and concurrent evictions.
-  package static let recoveryVersion: UInt16 = 8
-
   /// The same command without its time, which differs between retries.
   var withoutTime: SwarmCommand {
     switch self {
@@ -96,7 +92,8 @@ extension ControlOperation {
   /// Whether the operation is allowed inside `inSwarm`.
   package var isScopable: Bool {
     switch self {
-    case .setSetting(let setting, _): ControlSetting.perSwarm.contains(setting)
+    case .setSetting(let setting, _):
+      ControlSetting.perSwarm.contains(setting) || setting == .matching
     case .asAgent, .expireLease, .setWebhook, .deleteWebhook, .updateWebhooks, .setSuspension: true
     // open set: agent operations are allowed, cluster-wide ones are not
     default: subjects != nil
@@ -104,7 +101,7 @@ extension ControlOperation {
   }
 
   /// The form by which a retry is recognized: without node-generated values, and without the
-  /// agent, which a first attempt from before protocol version 7 lacks.
+  /// agent, which a stored first attempt may lack.
   var retryForm: ControlOperation {
     if case .swarm(let number, let command) = self { return .swarm(number, command.withoutTime) }
     if case .member(.begin(let change)) = self {

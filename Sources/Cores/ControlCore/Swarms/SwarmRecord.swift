@@ -144,7 +144,7 @@ package struct SwarmRecord: Hashable, Sendable {
   var isOnlyEvicting: Bool { hosts.allSatisfy { $0.state == .active || $0.state == .evicting } }
 
   /// Whether this is another record's swarm, or was restored under its name from the same data.
-  /// Since version 0.9, a restore keeps the first half of the nonce, which links all generations.
+  /// A restore keeps the first half of the nonce, which links all generations.
   package func continues(_ old: SwarmRecord) -> Bool {
     guard name == old.name, let base = genesis.base?.chain else { return genesis == old.genesis }
     return base == old.chain || base == old.genesis.base?.chain

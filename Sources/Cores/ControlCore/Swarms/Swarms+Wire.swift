@@ -40,12 +40,7 @@ extension SwarmSettings: ControlCoded {
 }
 
 extension SwarmPlan: ControlCoded {
-  static var blank: Self {
-    Self(
-      SwarmGenesis(
-        cluster: ClusterID(digest: .zero), name: "a", nonce: .blank, validators: [.blank]), .blank,
-      adminDigest: .zero)
-  }
+  static var blank: Self { Self(.blank, .blank, adminDigest: .zero) }
 
   func coded<Coder: ControlCoder>(by coder: inout Coder, _ span: borrowing RawSpan) throws(Coder
     .Failure) -> Self

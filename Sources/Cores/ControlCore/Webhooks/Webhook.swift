@@ -10,9 +10,6 @@ package typealias WebhookID = Identifier<WebhookKind>
 /// A webhook's subscription and destination. Its strings are visible ASCII, so every build compares
 /// them identically.
 package struct WebhookSpec: Hashable, Sendable {
-  /// The protocol version that introduced webhooks.
-  package static let protocolVersion: UInt16 = 5
-
   package let id: WebhookID
   /// The owning agent, or `nil` for the operator.
   package let owner: AgentID?
