@@ -16,7 +16,8 @@ import Testing
   private static let members: JSONValue = [
     Responses.member("aa", ["name": "a:1", "apiAddress": "http://a:1", "leader": .bool(true)]),
     Responses.member(
-      "bb", ["name": "b:2", "apiAddress": "http://b:2", "state": "down", "reachable": .bool(false)]),
+      "bb",
+      ["name": "b:2", "apiAddress": "http://b:2", "state": "down", "reachable": .bool(false)]),
     Responses.member("cc", ["role": .null, "apiAddress": "http://c:3", "state": "removed"]),
   ]
 
