@@ -163,7 +163,7 @@ export class Reads {
     const receipt = await this.evidence(`/v1/${kind}s/${uuid(subject)}/receipt`, query);
     const row = await this.verifiedVerdict(receipt, kind, subject);
     const counts = { supporters: Number(row[4]), electorate: Number(row[5]) };
-    // A verdict of the asker's respondents has 2 more, so that earlier clients do not take it for the swarm's.
+    // A verdict of the asker's respondents has 2 more, which tells it from the swarm's.
     return [{ phase: row[2], conclusive: ["1", "3"].includes(row[6]), verdict: receipt, ...counts }, row[3]];
   }
 

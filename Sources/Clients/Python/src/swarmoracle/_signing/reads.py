@@ -171,7 +171,7 @@ class Reads:
         receipt = yield from self.evidence(f"/v1/{kind}s/{subject}/receipt", 2 if kind == "consultation" else None)
         row = self.verified_verdict(receipt, kind, subject)
         counts = {"supporters": int(row[4]), "electorate": int(row[5])}
-        # A verdict of the asker's respondents has 2 more, so that earlier clients do not take it for the swarm's.
+        # A verdict of the asker's respondents has 2 more, which tells it from the swarm's.
         return {"phase": row[2], "conclusive": row[6] in ("1", "3"), "verdict": receipt} | counts, row[3]
 
     def verified_verdict(self, receipt: Fields, kind: str, subject: UUID) -> list[Any]:
