@@ -62,13 +62,13 @@ package struct ConsultRequest: Request {
     return try PanelPrompt(chat: chatJSON, choices: choices, type: type)
   }
 
-  /// Returns the options, unless neither the panel nor the request needs protocol version 8.
+  /// Returns the options, unless neither the panel nor the request needs any.
   func options(for panel: PanelDefinition, areRequired: Bool) -> ConsultationOptions? {
     let requested = procedure.applied(to: panel.procedure)
     var options = procedure.applied(to: panel.options(under: requested))
     options.asksEveryone = asksEveryone
     let isAdaptive = requested.rule == .adaptive
-    return areRequired || isAdaptive || panel.policy != nil || !newParameters.isEmpty
+    return areRequired || isAdaptive || panel.policy != nil || !optionParameters.isEmpty
       ? options : nil
   }
 
@@ -78,11 +78,11 @@ package struct ConsultRequest: Request {
       [
         .string(panel.name), .text(procedure.decide), .number(procedure.rounds),
         .number(procedure.seconds),
-      ] + newParameters)
+      ] + optionParameters)
   }
 
-  /// Empty if unused, so that a fingerprint survives the upgrade to protocol version 8.
-  private var newParameters: [JSONValue] {
+  /// Empty if unused. Fingerprints are stored, so this must not change.
+  private var optionParameters: [JSONValue] {
     let values: [JSONValue] = [
       .number(procedure.graceSeconds), .number(procedure.minConfidence),
       compare.map { .strings($0) } ?? .null, asksEveryone ? .bool(true) : .null,

@@ -1,5 +1,4 @@
 internal import AnswerCore
-internal import ControlCore
 internal import Crypto
 internal import ExecutionCore
 internal import HandlerKit
@@ -48,11 +47,6 @@ extension PanelHandler {
     let call = try finalizing()
     let prompt = try input.prompt()
     let panel = try askablePanel(named: input.panel)
-    let isUpgraded = backend.protocolVersion >= PanelPolicy.protocolVersion
-    if input.compare != nil {
-      try backend.requireVersion(PanelPolicy.protocolVersion, "compare is available")
-    }
-    let knowsKinds = backend.protocolVersion >= PanelComparison.protocolVersion
     let bytes = prompt.json.merging(["swarm": rules(of: input, to: panel)]).compact
     guard bytes.count <= PanelLimits.promptBytesMax else {
       throw APIProblem(promptBytes: bytes.count)
@@ -62,11 +56,10 @@ extension PanelHandler {
     request.panel = panel.name
     request.space = panel.space
     request.procedure = input.procedure.applied(to: panel.procedure)
-    request.fingerprint = keyedHash(
-      "request", input.parameters(for: panel).compact + prompt.json.compact)
-    if knowsKinds { request.fingerprint = prompt.kind.marking(request.fingerprint) }
+    request.fingerprint = prompt.kind.marking(
+      keyedHash("request", input.parameters(for: panel).compact + prompt.json.compact))
     // Only a request with options is voted on by action first.
-    let hasActions = isUpgraded && !prompt.callableTools.isEmpty || knowsKinds && prompt.wantsJSON
+    let hasActions = !prompt.callableTools.isEmpty || prompt.wantsJSON
     let isSample = input.join == "never" && context.options.idempotencyKey == nil
     func complete(_ id: ConsultationID) -> PrivateText {
       // The salt of an independent sample tells it from a concurrent one with the same id.
@@ -94,7 +87,7 @@ extension PanelHandler {
       // No ID was derived, so the request joins an earlier one.
       if backend.authority != nil, last == nil { return try load(id) }
       let text = last ?? complete(id)
-      try check(.consult(request))
+      try Self.check(.panel(.consult(request)))
       if backend.authority != nil, input.join != "recent" {
         return try call.openOnce(request, text, panel, body: request.fingerprint.bytes)
       }
@@ -103,20 +96,15 @@ extension PanelHandler {
   }
 
   /// Returns the field `swarm` of a stored prompt, by which every node compares its drafts alike.
-  private func rules(of input: ConsultRequest, to panel: PanelDefinition) -> JSONValue? {
-    guard backend.protocolVersion >= PanelPolicy.protocolVersion else { return nil }
-    guard backend.protocolVersion >= PanelComparison.protocolVersion else {
-      return .present(["compare": input.compare.map { .strings($0) }])
-    }
+  private func rules(of input: ConsultRequest, to panel: PanelDefinition) -> JSONValue {
     let settings = directory.comparison(of: panel.name)
     let pointers = input.compare ?? settings.pointers
-    let signalsFieldVote = backend.authority != nil && directory.comparisons.contains(panel.name)
     return .present([
       "compare": pointers.isEmpty ? nil : .strings(pointers),
-      "version": .number(PanelComparison.protocolVersion),
+      "version": PanelPrompt.rulesMarker,
       "derive": settings.derivesValues ? .bool(true) : nil,
-      "fieldVote": signalsFieldVote ? .bool(true) : nil,
-      "strict": .bool(settings.derivesValues || backend.settings.isOn(.matching)),
+      "fieldVote": backend.authority == nil ? nil : .bool(true),
+      "strict": .bool(true),
     ])
   }
 

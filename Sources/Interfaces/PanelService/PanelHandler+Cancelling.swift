@@ -64,7 +64,6 @@ extension PanelHandler {
   private func cancel(_ id: ConsultationID, isAutomatic: Bool) throws(APIProblem) -> Deferred<
     Consultation
   > {
-    try backend.requireVersion(PanelPolicy.protocolVersion, "consultations can be cancelled")
     var cancellation = ConsultationCancellation()
     cancellation.consultation = id
     cancellation.agent = agent.agent

@@ -292,9 +292,8 @@ extension PanelHandler {
           let addsAlias = truth.aliases.contains {
             drafted.contains($0) && !current.aliases.contains($0)
           }
-          // Before protocol version 9, the same request recorded only the truth's own value.
           let mayPredateAliases =
-            request.aliases == nil && !PanelPrompt(json: texts[0].json).votesOnClosedFields
+            request.aliases == nil && PanelPrompt(json: texts[0].json).predatesAliases
           let isRepeated =
             (existing.value == truth.value && !addsAlias)
             || (mayPredateAliases && existing.value == stated.ownValue)
@@ -330,9 +329,6 @@ extension PanelHandler {
   private func groundTruth(
     of request: TruthRequest, in consultation: Consultation, texts: [PrivateText]
   ) throws(APIProblem) -> GroundTruth {
-    if request.aliases != nil {
-      try backend.requireVersion(PanelComparison.protocolVersion, "a truth can have aliases")
-    }
     let prompt = PanelPrompt(json: texts[0].json)
     let shown = try request.answers.map { answer throws(APIProblem) in
       try prompt.read(value: answer).shown
@@ -341,23 +337,9 @@ extension PanelHandler {
     let answers = zip(shown, keys).flatMap { shown, keys in keys.map { (shown, $0) } }
     // The record tells whether a draft calls a tool, even if its text is erased.
     let withoutCall = consultation.draftsForTruth.filter { $0.kind != .toolCall }
-    let truth = GroundTruth(
+    return GroundTruth(
       answers, to: texts[0], winner: consultation.winner,
       accepting: request.answers.contains(where: prompt.namesNoCall) ? withoutCall : [])
-    if prompt.votesOnClosedFields || backend.protocolVersion >= PanelComparison.protocolVersion {
-      return truth
-    }
-    // A truth is final, so it must wait for aliases rather than grade a right member wrong. A
-    // signer chooses the values itself.
-    let isNew = consultation.resolution == nil && context.signed == nil
-    let resolution = truth.resolution(by: agent.agent)
-    let spellings = Set([resolution.value] + resolution.aliases).subtracting([truth.ownValue])
-    if isNew, consultation.draftsForTruth.contains(where: { spellings.contains($0.value) }) {
-      throw APIProblem(
-        needingVersion: PanelComparison.protocolVersion,
-        "a truth can match a draft that spells it differently")
-    }
-    return GroundTruth([answers[0]], to: texts[0], winner: consultation.winner)
   }
 
   fileprivate func eraseConsultation() throws(APIProblem) -> Deferred<ConsultationView> {

@@ -71,9 +71,9 @@ private struct PanelView: DescribedObject, Listed {
     Property("onTruncation") { $0.policy.failsTruncated ? "error" : "finish" },
     Property("usage") { $0.policy.reportsDraftUsage ? "draft" : "total" },
     Property("heartbeatNodes") { Int($0.policy.heartbeatNodes) },
-    Property(optional: "derive") { $0.comparison.derivesValues ? "on" : "off" },
-    Property(optional: "compare") { $0.comparison.pointers },
-    Property(optional: "calibration") { $0.comparison.calibration },
+    Property("derive") { $0.comparison.derivesValues ? "on" : "off" },
+    Property("compare") { $0.comparison.pointers },
+    Property("calibration") { $0.comparison.calibration },
   ]
 }
 
@@ -157,8 +157,6 @@ extension PanelHandler {
     panel.policy = request.policy.applied(
       to: directory.panels[panel.name]?.policy, with: request.procedure)
     if let settings = try request.comparison.applied(to: directory.comparison(of: panel.name)) {
-      try backend.requireVersion(
-        PanelComparison.protocolVersion, "panels can have derive, compare and calibration")
       panel.replace(settings)
     }
     let signed = try signedDefinition(isDeletion: false)
@@ -166,7 +164,7 @@ extension PanelHandler {
       throw .statementMismatch
     }
     panel = signed ?? panel
-    try check(.define(panel))
+    try Self.check(.panel(.define(panel)))
     return try finalizing().once("putPanel", about: Array(panel.name.utf8)) {
       call throws(APIProblem) in
       try signed == nil ? call.define(panel, in: request.space) : call.define(signed: panel)
@@ -257,7 +255,7 @@ extension PanelHandler {
           "only agent \(panel.owner) can delete panel \(panel.name), until it is erased or revoked")
       }
       let removal = PanelOperation.remove(PanelRemoval(of: panel))
-      try check(removal)
+      try Self.check(.panel(removal))
       return try call.write(
         [.panel(removal)], to: [.panel(panel.name)],
         retry: { call throws(APIProblem) in try call.deletePanel() },

@@ -18,19 +18,11 @@ extension PanelHandler {
   /// Returns a handler that writes at consistency `final`, since only the ledger can accept panel
   /// operations.
   func finalizing() throws(APIProblem) -> PanelHandler {
-    try backend.requireVersion(PanelOperation.protocolVersion, "panels are available")
     try requireFinality()
     var call = self
     call.context.options.consistency = WriteLevel.final.rawValue
     call.context.includesReceipts = false
     return call
-  }
-
-  /// Rejects an operation that is invalid, or that some node could not execute yet.
-  func check(_ operation: PanelOperation) throws(APIProblem) {
-    try Self.check(.panel(operation))
-    try backend.requireVersion(
-      SwarmOperation.panel(operation).protocolVersion, "this use of panels is available")
   }
 
   /// Rejects a request that nobody can sign, before its text is stored.

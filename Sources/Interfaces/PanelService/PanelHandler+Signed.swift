@@ -26,6 +26,7 @@ extension PanelHandler {
     guard let signed else { return nil }
     let text = try signedText(signed.prompt)
     let prompt = PanelPrompt(json: text.json)
+    guard prompt.comparesDecisions, signed.kind != nil else { throw .outdatedStatement }
     _ = try PanelPrompt(
       chat: prompt.json, choices: prompt.choices.isEmpty ? nil : prompt.choices,
       type: prompt.json["type"]?.string)

@@ -96,8 +96,6 @@ extension PanelHandler {
       try requirePending(in: consultation, step)
       var view = TaskView(
         TaskEntry(consultation: consultation, now: backend.wallMilliseconds), for: agent.agent)
-      let comparison = directory.comparisons[consultation.panel.name]?.settings
-      view.derivesValue = step == 0 && comparison?.derivesValues ?? false
       // The draft of an erased member must not stop the others. But a signature says that its
       // author saw every text.
       let isSigned = backend.authority != nil
@@ -108,6 +106,8 @@ extension PanelHandler {
           view.texts[reference] = ["content": .string(Redaction.placeholder)]
         }
         for text in texts { view.texts[text.reference] = text.json }
+        let prompt = view.texts[consultation.request.prompt] ?? [:]
+        view.derivesValue = step == 0 && PanelPrompt(json: prompt).derivesValues
         return view
       }
     }
@@ -128,7 +128,7 @@ extension PanelHandler {
         let text = json == [:] ? nil : PrivateText(json.compact, salt: salt)
         contribution.text = text?.reference ?? TextReference()
         if contribution.text.isLarge, contribution.keys == nil { contribution.keys = .init() }
-        try check(.contribute(contribution))
+        try Self.check(.panel(.contribute(contribution)))
         return try call.submit(contribution, text).map {
           AcceptedContribution(contribution: contribution)
         }

@@ -75,7 +75,7 @@ struct RequestedPolicy: Request {
       "The number of nodes that each member polls. If that is all, offline members give 503."),
   ]
 
-  /// Returns `nil` for the defaults, with which the panel keeps the formats of protocol version 7.
+  /// Returns `nil` for the defaults, which a definition does not store.
   func applied(to current: PanelPolicy?, with procedure: RequestedProcedure) -> PanelPolicy? {
     var policy = current ?? PanelPolicy()
     policy.options = procedure.applied(to: policy.options)
@@ -98,8 +98,7 @@ struct RequestedComparison: Request {
   static let fields: [Field<RequestedComparison>] = [
     Field(
       "derive", .choice(["on", "off"]), \.derive,
-      "Whether members derive the short answer of a chat reply with a second call. Initially on;"
-        + " off for panels from before release 0.10."),
+      "Whether members derive the short answer of a chat reply with a second call. Initially on."),
     Field(
       "compare",
       .lines(each: PanelComparison.pointerLength, count: PanelComparison.pointerCount),

@@ -16,30 +16,19 @@ package enum Normalizer {
     Contribution.Kind, JSONValue
   ) {
     try ContributionRequest(ContributionRequest.makeRule().read(request).get()).draft(
-      for: latestRules(for: prompt))
+      for: PanelPrompt(signed: prompt))
   }
 
   /// Returns the keys that a ground truth makes right, given the drafts with the winner first.
   package static func keys(ofTruth truth: String, for prompt: JSONValue, among drafts: [JSONValue])
     throws(APIProblem) -> [String]
   {
-    try latestRules(for: prompt).keys(ofTruths: [truth], among: drafts)[0]
+    try PanelPrompt(signed: prompt).keys(ofTruths: [truth], among: drafts)[0]
   }
 
   /// Refuses a ground truth that calls a tool which the prompt does not offer.
   package static func check(truth: String, for prompt: JSONValue) throws(APIProblem) {
     let data = JSONValue(parsing: GroundTruth.withoutFence(truth))
     _ = try PanelPrompt(json: prompt).calls(inTruth: data)
-  }
-
-  /// A node names the rules in the prompts that it builds. Signing askers name none.
-  private static func latestRules(for prompt: JSONValue) -> PanelPrompt {
-    guard let rules = prompt["swarm"], rules["version"] == nil else {
-      return PanelPrompt(json: prompt)
-    }
-    let latest = rules.merging([
-      "version": .number(PanelComparison.protocolVersion), "strict": .bool(true),
-    ])
-    return PanelPrompt(json: prompt.merging(["swarm": latest]))
   }
 }

@@ -9,26 +9,12 @@ internal import ServiceKit
 
 /// The keys by which drafts are compared. They never change a reply.
 extension PanelPrompt {
-  /// Whether it was asked under protocol version 8. Every node must derive the same keys for one
-  /// consultation, also after an upgrade.
-  var comparesDecisions: Bool { json["swarm"] != nil }
-
-  /// Whether it was asked under protocol version 9, from which closed fields are voted on first.
-  /// Signing askers name no version.
-  var votesOnClosedFields: Bool {
-    json["swarm"]?["version"] != nil || PrivateText.allowsFieldVote(json)
-  }
-
-  /// Whether a sentence stands for a short answer only if that takes no guess.
-  var isStrict: Bool { json["swarm"]?["strict"]?.bool ?? false }
+  /// Whether members derive a value from a chat reply that has none. The prompt decides, and not
+  /// the panel's current settings, so that all drafts of a consultation are made alike.
+  var derivesValues: Bool { json["swarm"]?["derive"]?.bool ?? false }
 
   /// The JSON pointers to the compared fields; empty to compare all.
   var pointers: [String] { json["swarm"]?["compare"]?.array?.compactMap(\.string) ?? [] }
-
-  func lenient(_ kind: AnswerFormat.Kind) -> AnswerFormat {
-    AnswerFormat(kind).lenient(
-      under: comparesDecisions ? AnswerFormat.wholeAnswerVersion : AnswerFormat.lenientVersion)
-  }
 
   /// Returns the short answer that a sentence gives to the question, if it says nothing else.
   func shortAnswer(inProse text: String) -> String? {
