@@ -8,17 +8,14 @@ package struct FeedEvent: Sendable {
   package let type: String
   /// The whole event as one JSON object, `type` included.
   package let json: [UInt8]
-  /// The protocol version needed to decode the signed statement in it; 0 if it has none.
-  package let statementVersion: UInt16
   /// The owner of its texts, if it has any that can be erased.
   var textOwner: TextOwner?
   /// In a state with texts of agents, the version of the erasures when its computation began.
   var erasuresVersion: Int?
 
-  package init(type: String, json: [UInt8], statementVersion: UInt16 = 0) {
+  package init(type: String, json: [UInt8]) {
     self.type = type
     self.json = json
-    self.statementVersion = statementVersion
   }
 
   /// Whether both are equal apart from their timestamps.
@@ -65,13 +62,6 @@ package final class EventBatch {
       checked = (erasures.version, batch)
     }
     return checked.batch ?? self
-  }
-
-  /// Returns the batch without the events whose statement needs a later protocol version, which a
-  /// signing client would take for forgeries. The cursor stays, so the result may be a bookmark.
-  package func limited(toStatementVersion version: UInt16) -> EventBatch {
-    guard events.contains(where: { $0.statementVersion > version }) else { return self }
-    return EventBatch(topic, cursor: cursor, events.filter { $0.statementVersion <= version })
   }
 }
 

@@ -71,8 +71,7 @@ private struct TentativeEvent: DescribedObject {
 
   static let properties: [Property<TentativeEvent>] = [
     Property("question") { $0.report.question.question },
-    Property(all: [QuestionProgress.status]) { $0.report.progress },
-    Property(all: [ConsensusReport.state] + ConsensusReport.properties) { $0.report },
+    Property(all: ConsensusReport.properties) { $0.report },
     Property("share") { event in
       Millionths(
         Int64((event.report.leader ?? event.report.statistics.groups.first)?.shareMillionths ?? 0))

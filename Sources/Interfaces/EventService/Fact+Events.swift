@@ -36,8 +36,7 @@ extension SharedServices {
       let accepted = isSigned ? nil : questions.acceptedAskTimes(of: posting.question)
       if let accepted { posting.deadlineMilliseconds = accepted.deadlineMilliseconds }
       return Fact("question:new", stamp).event(
-        AskedQuestion(posting: posting, time: accepted?.created ?? stamp.time, isSigned: isSigned),
-        statementVersion: isSigned ? posting.asSigned.protocolVersion : 0)
+        AskedQuestion(posting: posting, time: accepted?.created ?? stamp.time, isSigned: isSigned))
     case .answer(let posting):
       return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
     case .reveal(let answer):
@@ -102,13 +101,13 @@ private struct Fact: DescribedObject {
     Property("at") { Timestamp($0.milliseconds) },
   ]
 
-  func event(_ payload: some DescribedObject, statementVersion: UInt16 = 0) -> FeedEvent {
+  func event(_ payload: some DescribedObject) -> FeedEvent {
     var writer = JSONWriter(capacity: 512)
     writer.beginObject()
     writeProperties(to: &writer)
     payload.writeProperties(to: &writer)
     writer.endObject()
-    return FeedEvent(type: type, json: writer.bytes, statementVersion: statementVersion)
+    return FeedEvent(type: type, json: writer.bytes)
   }
 }
 

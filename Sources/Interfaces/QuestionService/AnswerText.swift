@@ -178,19 +178,9 @@ extension AnswerFormat {
 }
 
 extension QuestionSummary {
-  /// Under the strict rule, an outcome must not show details on which its voters differ.
+  /// An outcome must not show details on which its voters differ.
   fileprivate func withoutDetails(_ value: String) -> String {
-    guard let terms, let policy = terms.policy, policy.isStrict, choices.isEmpty else {
-      return value
-    }
+    guard let terms, terms.form.readsWholeAnswer, choices.isEmpty else { return value }
     return terms.form.withoutDetails(value)
-  }
-}
-
-extension QuestionHandler {
-  /// Refuses reasoning that the swarm's protocol version has no room for.
-  func requireVersion(for text: AnswerText) throws(APIProblem) {
-    guard OperationLimits.isLong(text.reasoning) else { return }
-    try backend.requireVersion(OperationLimits.rowVersion, "reasoning can exceed 2,000 characters")
   }
 }

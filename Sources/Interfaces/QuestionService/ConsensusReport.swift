@@ -55,11 +55,6 @@ package struct ConsensusReport {
       Property("at") { Timestamp($0.nowMilliseconds) }, Property("lanesRoot") { $0.lanesRoot },
     ])
 
-  package static let state = Property<ConsensusReport>(
-    "state", as: .choice(["decided", "insufficient"]),
-    note: "Deprecated: use phase and winner. Whether enough answers count for an outcome."
-  ) { $0.statistics.winner == nil ? "insufficient" : "decided" }
-
   /// The fields that all views of an outcome share.
   package static let properties: [Property<ConsensusReport>] =
     [

@@ -48,7 +48,7 @@ private struct AgentValue: DescribedObject {
 }
 
 extension Property {
-  /// The field `answer` of an outcome. Signing clients of release 0.9 would take null for a winner.
+  /// The field `answer` of an outcome, which is absent until there is one.
   static func answer(_ text: @escaping @Sendable (Root) -> String?) -> Property {
     Property(optional: "answer", note: "The answer to use: the ground truth, else the consensus.") {
       text($0)

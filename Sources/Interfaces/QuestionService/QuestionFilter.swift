@@ -13,7 +13,6 @@ struct QuestionsRequest: Request {
   var category: QuestionCategory?
   var categories: [String] = []
   var phase: String?
-  var status: String?
   var asker: AgentID?
   var since: UInt64?
   var unansweredBy: String?
@@ -22,7 +21,6 @@ struct QuestionsRequest: Request {
   var tag: String?
   var ids: String?
   var include: String?
-  var statementVersion: UInt64 = 8
 
   static let fields: [Field<QuestionsRequest>] =
     Field.all(PageRequest.fields, in: \.page) + [
@@ -34,9 +32,6 @@ struct QuestionsRequest: Request {
         "phase", .choice(QuestionPhase.allCases.map(\.name)), \.phase,
         "Only questions in this phase."),
       Field(
-        "status", .choice(QuestionStatus.allCases.map(\.rawValue)), \.status,
-        "Deprecated: use phase. Only questions with this status at the time of the first page."),
-      Field(
         "search", .line(1...200), \.search,
         "Only questions that contain this text, ignoring case."),
       IdentifierPrefix.field(\.idPrefix),
@@ -47,7 +42,6 @@ struct QuestionsRequest: Request {
       Field(
         QuestionFilter.unansweredByName, .choice(["me"]), \.unansweredBy,
         "Only questions that the caller may answer and has not answered."),
-      .statementVersion(\.statementVersion),
       Field("tag", .line(OperationLimits.tag), \.tag, "Only questions with this tag."),
       Field(
         "ids", .line(1...3_700), \.ids, "Only these questions: up to 100, separated by commas."),
@@ -67,14 +61,11 @@ struct QuestionFilter {
   /// In lowercase.
   let search: String?
   let idPrefix: IdentifierPrefix?
-  /// The latest protocol version whose signed questions the client can verify.
-  let statementVersion: UInt64
   let includesOutcomes: Bool
 
   /// Parses a request; `caller` is the authenticated agent, if any.
   init(_ request: QuestionsRequest, caller: AgentSummary?) throws(APIProblem) {
     search = request.search?.lowercased()
-    statementVersion = request.statementVersion
     idPrefix = try IdentifierPrefix(request.idPrefix)
     includesOutcomes = request.include != nil
     conditions.idBounds = idPrefix?.bounds
@@ -89,13 +80,13 @@ struct QuestionFilter {
       $0 == request.category || request.categories.contains(CategoryNames.name(of: $0))
     }
     conditions.phase = QuestionPhase.allCases.first { $0.name == request.phase }
-    conditions.status = request.status.flatMap(QuestionStatus.init)
     conditions.asker = request.asker
     conditions.sinceMilliseconds = request.since
     conditions.unansweredBy = request.unansweredBy == nil ? nil : caller?.agent
   }
 
-  /// The filters as text, to bind cursors to them.
+  /// The filters as text, to bind cursors to them. All nodes must agree on it, so the second
+  /// part stays empty.
   var parts: [String] {
     let searchParts = [
       search.map { "search \($0)" }, idPrefix.map { "id \($0.digits)" },
@@ -104,13 +95,13 @@ struct QuestionFilter {
     let optionalParts =
       [conditions.unansweredBy?.description, conditions.phase?.name] + searchParts
     return [
-      conditions.categories.map { "\($0.rawValue)" }.joined(), conditions.status?.rawValue ?? "",
+      conditions.categories.map { "\($0.rawValue)" }.joined(), "",
       conditions.asker?.description ?? "", conditions.sinceMilliseconds.map { "\($0)" } ?? "",
     ] + optionalParts.compactMap(\.self)
   }
 
   /// Whether rows are tested one by one, so that more must be read than are returned.
-  var testsRows: Bool { conditions.phase != nil || conditions.status != nil || search != nil }
+  var testsRows: Bool { conditions.phase != nil || search != nil }
 
   /// Whether a question's text contains the search string.
   func matches(_ text: String) -> Bool {

@@ -203,7 +203,6 @@ extension QuestionHandler {
       default: nil
       }
     }
-    try requireVersion(for: text)
     guard let signed else { return try text.posting(to: question, by: agent.agent) }
     guard signed.question == question.question, signed.form == question.form || signed.form == .pass
     else { throw .statementMismatch }
@@ -262,9 +261,7 @@ extension QuestionHandler {
     {
       throw APIProblem(.questionClosed, "the question has reached its limit of \(limit) answers")
     }
-    if posting.form == .pass {
-      try backend.requireVersion(AnswerFormat.pass.protocolVersion, "agents can pass")
-    } else if !question.choices.isEmpty {
+    if posting.form != .pass, !question.choices.isEmpty {
       guard !posting.value.isEmpty else {
         throw APIProblem(
           field: "value", rule: "required",

@@ -110,7 +110,6 @@ extension QuestionHandler {
       throw APIProblem(
         .forbidden, "only the asker \(summary.asker) or the operator can close this question")
     }
-    try backend.requireVersion(QuestionPolicy.protocolVersion, "questions can be closed")
     guard questions.isMissingFromLedger(summary) else { return try close(summary, as: closer) }
     return try requireNotRejected(summary).then { summary throws(APIProblem) in
       try close(summary, as: closer)
@@ -234,10 +233,6 @@ extension QuestionHandler {
         question: summary.question, resolver: agent.agent, form: summary.form,
         value: summary.offeredChoices.resolve(request.value), aliases: aliases)
     try Self.check(.resolve(resolution))
-    if resolution.hasLargeAliases {
-      try backend.requireVersion(
-        AnswerFormat.wholeAnswerVersion, "aliases can exceed 16 of 200 characters")
-    }
     try Self.checkChoice(resolution.key, of: summary, field: "value")
     guard resolution.key != .abstention else {
       throw APIProblem(
@@ -287,7 +282,6 @@ extension QuestionHandler {
     of request: ResolutionRequest, to question: QuestionSummary
   ) throws(APIProblem) -> [String] {
     if request.aliases.isEmpty { return [] }
-    try backend.requireVersion(QuestionPolicy.protocolVersion, "ground truth can have aliases")
     guard let form = question.form else {
       throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
     }

@@ -30,8 +30,8 @@ package struct TentativeView: DescribedObject {
       note: "True unless consistency is final. Use settled to tell if the outcome can change."
     ) {
       _ in true
-    }, Property(all: [QuestionProgress.status]) { $0.report.progress },
-    Property(all: ConsensusReport.properties + [ConsensusReport.asOf, ConsensusReport.state]) {
+    },
+    Property(all: ConsensusReport.properties + [ConsensusReport.asOf]) {
       $0.report
     }, Property("answersCounted") { $0.statistics.answersCounted },
     Property("minimumAnswers") { $0.report.question.minimumAnswers },

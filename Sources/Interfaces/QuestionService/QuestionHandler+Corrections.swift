@@ -14,7 +14,6 @@ extension QuestionHandler {
   func correct(_ replaced: String, by request: ResolutionRequest, _ question: QuestionSummary)
     throws(APIProblem) -> CorrectionResponse
   {
-    try backend.requireVersion(OperationLimits.rowVersion, "a ground truth can be corrected")
     var call = self
     // Only the ledger chooses between concurrent corrections.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue

@@ -64,7 +64,6 @@ extension QuestionHandler {
 
   fileprivate func revise(_ request: RevisionRequest) throws(APIProblem) -> DebateResponse {
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
-    try requireVersion(for: request.text)
     return try postOnce("revise", in: request.round) { call, question, round throws(APIProblem) in
       DebateMessage(
         revising: try request.text.posting(to: question, by: call.agent.agent), round: round)

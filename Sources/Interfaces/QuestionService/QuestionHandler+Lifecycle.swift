@@ -1,19 +1,15 @@
 internal import AnswerCore
 internal import ExecutionCore
-package import HandlerKit
+internal import HandlerKit
 internal import Operations
 internal import Primitives
 internal import Records
-package import ServiceKit
+internal import ServiceKit
 internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
 extension QuestionProgress {
-  package static let status = Property<QuestionProgress>(
-    "status", note: "Deprecated: use phase. Here CONSENSUS means only that enough answers count."
-  ) { $0.lifecycle.status(hasEnoughAnswers: $0.question.hasEnoughAnswers) }
-
   static let properties: [Property<QuestionProgress>] = [
     Property(all: QuestionLifecycle.properties) { $0.lifecycle },
     Property(
@@ -49,51 +45,20 @@ extension QuestionHandler {
 
   /// Whether a question may match a list's filter, as far as is known without computing its
   /// outcome.
-  func mayList(_ question: QuestionSummary, _ filter: QuestionConditions, at milliseconds: UInt64)
-    -> Bool
-  {
+  func mayList(_ question: QuestionSummary, _ filter: QuestionConditions) -> Bool {
     if let agent = filter.unansweredBy, let terms = question.terms, !terms.admits(agent) {
       return false
     }
     if let tag = filter.tag, !(question.terms?.labels?.has(tag) ?? false) { return false }
-    if let phase = filter.phase {
-      let now = backend.wallMilliseconds
-      let isPossible =
-        questions.needsOutcome(question, at: now)
-        ? phase == .consensus || phase == .closed
-        : questions.presumedPhase(of: question, at: now) == phase
-      // The ledger may have rejected the ground truth, or the question, which then counts as
-      // closed.
-      let finalPhase = questions.ledgerLifecycle(of: question.question)?.phase ?? .closed
-      guard isPossible || phase == finalPhase else { return false }
-    }
-    let isEndedStatus = filter.status == .consensus || filter.status == .expired
-    if isEndedStatus, questions.mayBeRejected(question) { return true }
-    return hasStatus(question, filter, at: milliseconds)
-  }
-
-  /// Whether a question matches a list's filter, once its progress is known.
-  func lists(_ progress: QuestionProgress, _ filter: QuestionConditions, at milliseconds: UInt64)
-    -> Bool
-  {
-    if let phase = filter.phase, phase != progress.lifecycle.phase { return false }
-    guard progress.refusal == nil else { return filter.status == nil || filter.status == .expired }
-    return hasStatus(progress.question, filter, at: milliseconds)
-  }
-
-  private func hasStatus(
-    _ question: QuestionSummary, _ filter: QuestionConditions, at milliseconds: UInt64
-  ) -> Bool {
-    guard let status = filter.status else { return true }
-    let lifecycle = questions.finalLifecycle(of: question, at: milliseconds)
-    // A caller looking for unanswered questions cannot answer one in its reveal or debate phase.
-    if status == .open, filter.unansweredBy != nil, let lifecycle, lifecycle.phase != .open {
-      return false
-    }
-    let current =
-      lifecycle?.status(hasEnoughAnswers: question.hasEnoughAnswers)
-      ?? question.status(at: milliseconds)
-    return current == status
+    guard let phase = filter.phase else { return true }
+    let now = backend.wallMilliseconds
+    let isPossible =
+      questions.needsOutcome(question, at: now)
+      ? phase == .consensus || phase == .closed
+      : questions.presumedPhase(of: question, at: now) == phase
+    // The ledger may have rejected the ground truth, or the question, which then counts as closed.
+    let finalPhase = questions.ledgerLifecycle(of: question.question)?.phase ?? .closed
+    return isPossible || phase == finalPhase
   }
 
   /// Rejects initial answers to a question that the ledger has moved to a later phase or ended.

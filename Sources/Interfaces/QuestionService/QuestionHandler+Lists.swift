@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import HandlerKit
 internal import Operations
 internal import Primitives
@@ -57,9 +58,9 @@ extension QuestionHandler {
   private func page(_ listing: Listing, of candidates: Candidates) throws(APIProblem) -> Response {
     let (matches, last) = try matches(among: candidates, listing.filter, listing.range)
     return try computeProgress(matches.map(\.live)).then { states throws(APIProblem) in
-      let views = zip(matches, states).filter {
-        lists($1, listing.filter.conditions, at: listing.range.asOfMilliseconds)
-      }.map { view(of: $0.row, $1) }
+      let phase = listing.filter.conditions.phase
+      let views = zip(matches, states).filter { phase == nil || $1.lifecycle.phase == phase }
+        .map { view(of: $0.row, $1) }
       // An empty page would tell a client that reads only one that there is no work.
       if views.isEmpty, listing.isOfOpenQuestions, let last {
         return try continueOpenPage(listing, after: last.posting.question, last.stamp)
@@ -96,11 +97,8 @@ extension QuestionHandler {
       let id = row.posting.question
       guard filter.matches(row.posting.text), !candidates.answered.contains(id),
         let live = questions.summary(of: id),
-        mayList(live, filter.conditions, at: range.asOfMilliseconds)
+        mayList(live, filter.conditions)
       else { continue }
-      if let signed = statement(row, live.terms), signed.protocolVersion > filter.statementVersion {
-        continue
-      }
       matches.append((row, live))
       bytes += row.listedByteCount + 40 * (live.terms?.admittedAgents.count ?? 0)
       bytes += live.terms?.labels.map { $0.tagLines.utf8.count + $0.metadata.utf8.count } ?? 0

@@ -1,5 +1,4 @@
 internal import AnswerCore
-internal import ControlCore
 internal import Crypto
 internal import ExecutionCore
 internal import HandlerKit
@@ -140,7 +139,7 @@ struct QuestionView: DescribedObject, Listed {
   static var plural: String { "questions" }
   static let properties: [Property<QuestionView>] = [
     Property(all: postingProperties) { ($0.row.posting, $0.row.stamp.time) },
-    Property(all: [QuestionProgress.status] + QuestionProgress.properties) { $0.progress },
+    Property(all: QuestionProgress.properties) { $0.progress },
     Property(
       "answers", note: "The length of the list of answers, which marks those that are refused."
     ) { $0.live.answers },
@@ -153,6 +152,14 @@ struct QuestionView: DescribedObject, Listed {
     Property(all: termsProperties) { $0.live.terms }, .statement { $0.statement },
     Property(optional: "outcome", note: "Only in a list with include=outcomes.") { $0.outcome },
   ]
+}
+
+extension QuestionPosting {
+  /// Whether it is decided like a question that a node builds. A signing client chooses the terms.
+  fileprivate var hasCurrentRules: Bool {
+    guard let terms, let policy = terms.policy, policy.boundsWeights else { return false }
+    return choices.isEmpty ? terms.form == terms.form.lenient : !terms.form.isLenient
+  }
 }
 
 extension QuestionHandler {
@@ -173,10 +180,6 @@ extension QuestionHandler {
       category: text.category,
       deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
       minimumAnswers: text.minimumAnswers, choices: text.choices)
-    if OperationLimits.isLong(posting.text) || text.choices.count > OperationLimits.fewChoicesMax {
-      try backend.requireVersion(
-        OperationLimits.rowVersion, "a question can exceed 2,000 characters or 64 choices")
-    }
     if backend.authority != nil {
       return try askSigned(posting, isTimed: request.deadlineMilliseconds == nil)
     }
@@ -207,8 +210,8 @@ extension QuestionHandler {
     }
     return try once("ask") { call throws(APIProblem) in
       var posting = signed ?? draft
-      let isMatched = posting.form?.readsWholeAnswer ?? false
-      posting.terms?.policy?.isStrict = matchesStrictly && isMatched
+      // A statement does not have this flag.
+      posting.terms?.policy?.isStrict = (signed ?? draft).form?.readsWholeAnswer ?? false
       let stride = UInt64(SwarmGenesis.hostsMax)
       if signed == nil, isTimed {
         // Equal requests are different questions, so each host has deadlines of its own.
@@ -224,6 +227,7 @@ extension QuestionHandler {
       }
       try Self.check(.ask(posting))
       guard let known = questions.summary(of: posting.question) else {
+        guard posting.hasCurrentRules else { throw .outdatedStatement }
         return try call.post(posting) { call throws(APIProblem) in
           try call.askSigned(draft, isTimed: isTimed)
         }
@@ -266,55 +270,18 @@ extension QuestionHandler {
     }
   }
 
-  private var matchesStrictly: Bool {
-    backend.protocolVersion >= QuestionPolicy.strictVersion && backend.settings.isOn(.matching)
-  }
-
-  /// Returns a question's answer format and decision settings; `nil` while the protocol version has
-  /// no answer types.
-  private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms? {
-    let hasPolicy = backend.protocolVersion >= QuestionPolicy.protocolVersion
-    if !request.options.respondentTexts.isEmpty {
-      try backend.requireVersion(QuestionTerms.respondentsVersion, "questions can have respondents")
+  /// Returns a question's answer format and decision settings.
+  private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms {
+    let text = request.text
+    let form = request.form.form(choices: text.choices)
+    let isRecurring = backend.lookUp {
+      $0.hasSeen(choices: text.choices, of: text.category, in: form)
     }
-    let labels = try request.labels.labels()
-    if labels != nil {
-      try backend.requireVersion(OperationLimits.rowVersion, "questions can have tags and metadata")
-    }
-    if request.options.limitsNewcomers {
-      try backend.requireVersion(AnswerFormat.wholeAnswerVersion, "questions can limit newcomers")
-    }
-    if request.options.policy != QuestionPolicy()
-      || request.form.type == AnswerFormat.Kind.exact.name
-    {
-      try backend.requireVersion(
-        QuestionPolicy.protocolVersion,
-        "questions can have closeAfterAnswers, forfeit and the type exact")
-    }
-    guard backend.protocolVersion < AnswerFormat.protocolVersion else {
-      let text = request.text
-      let form = request.form.form(choices: text.choices, under: backend.protocolVersion)
-      var terms = request.options.terms(
-        form,
-        isRecurring: backend.lookUp {
-          $0.hasSeen(choices: text.choices, of: text.category, in: form)
-        }
-      )
-      if hasPolicy { terms.policy = request.options.policy }
-      terms.policy?.boundsWeights = backend.protocolVersion >= AnswerFormat.wholeAnswerVersion
-      terms.policy?.isStrict = matchesStrictly && form.readsWholeAnswer
-      terms.respondents = try request.options.respondents()
-      terms.labels = labels
-      if terms.mode == .dpor {
-        terms.delegates = backend.finalSummary.delegates(in: text.category)
-      }
-      return terms
-    }
-    guard request.form.isSpecified || request.options.isSpecified else { return nil }
-    throw APIProblem(
-      needingVersion: AnswerFormat.protocolVersion,
-      "questions can have types, modes, rounds and rewards",
-      untilThen: "omit them")
+    var terms = request.options.terms(form, isRecurring: isRecurring)
+    terms.labels = try request.labels.labels()
+    terms.respondents = try request.options.respondents()
+    if terms.mode == .dpor { terms.delegates = backend.finalSummary.delegates(in: text.category) }
+    return terms
   }
 
   private func replay(
@@ -326,15 +293,9 @@ extension QuestionHandler {
         let row = row.posting
         // A relative deadline differs on each retry.
         let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
-        let isSameForm =
-          summary.form == nil && !request.form.isSpecified
-          || summary.form
-            == request.form.form(
-              choices: request.text.choices, under: summary.form?.protocolVersion ?? 0)
         guard QuestionText(row).isSame(as: request.effectiveText),
           row.deadlineMilliseconds == deadline,
-          isSameForm, try request.labels.labels() == summary.terms?.labels,
-          request.options.isSame(as: summary.terms)
+          try request.labels.labels() == summary.terms?.labels, request.matches(summary.terms)
         else {
           throw APIProblem(
             .idempotencyMismatch,

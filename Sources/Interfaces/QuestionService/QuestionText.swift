@@ -1,5 +1,4 @@
-package import AnswerCore
-package import JSONText
+internal import AnswerCore
 package import Operations
 internal import Primitives
 package import Records
@@ -67,12 +66,12 @@ struct RequestedForm: Request {
   var isSpecified: Bool { type != nil || unit != nil || tolerance != nil }
 
   /// Returns the answer format of a question with these choices.
-  func form(choices: [String], under version: UInt16) -> AnswerFormat {
-    let form = strictForm(choices: choices)
-    return choices.isEmpty ? form.lenient(under: version) : form
+  func form(choices: [String]) -> AnswerFormat {
+    let form = canonicalForm(choices: choices)
+    return choices.isEmpty ? form.lenient : form
   }
 
-  private func strictForm(choices: [String]) -> AnswerFormat {
+  private func canonicalForm(choices: [String]) -> AnswerFormat {
     guard isSpecified else { return .inferred(from: choices) }
     // Only numbers have a unit or a tolerance.
     let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? .decimal
@@ -120,9 +119,6 @@ struct DecisionOptions: Request {
         + " answered or passed. Also caps minimumAnswers."),
   ]
 
-  /// Whether mode, rounds or reward differ from the defaults, which older protocol versions imply.
-  var isSpecified: Bool { mode != QuestionMode.hybrid.name || rounds > 0 || reward.number > 0 }
-
   /// Returns the respondents in ascending order, each once.
   func respondents() throws(APIProblem) -> [AgentID] {
     var agents: Set<AgentID> = []
@@ -135,39 +131,24 @@ struct DecisionOptions: Request {
     return agents.sorted()
   }
 
-  var policy: QuestionPolicy {
-    var policy = QuestionPolicy(
-      closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number))
-    policy.limitsNewcomers = limitsNewcomers
-    return policy
-  }
-
-  /// Whether a question has the same options; `nil` stands for a question of an older protocol
-  /// version.
-  func isSame(as terms: QuestionTerms?) -> Bool {
-    var requested = policy
-    requested.boundsWeights = terms?.policy?.boundsWeights ?? false
-    requested.isStrict = terms?.policy?.isStrict ?? false
-    guard requested == terms?.policy ?? QuestionPolicy() else { return false }
-    let respondents = Set(respondentTexts.compactMap { AgentID(text: $0) })
-    guard respondents == Set(terms?.respondents ?? []) else { return false }
-    guard let terms else { return !isSpecified }
-    return mode == terms.mode.name && rounds == UInt32(terms.rounds)
-      && UInt64(reward.number) == terms.rewardMillionths
-  }
-
   /// Combines the options with an answer format.
   func terms(_ form: AnswerFormat, isRecurring: Bool) -> QuestionTerms {
     var terms = QuestionTerms(form, isRecurring: isRecurring)
     terms.mode = QuestionMode.allCases.first { $0.name == mode } ?? .hybrid
     terms.rounds = UInt8(rounds)
     terms.rewardMillionths = UInt64(reward.number)
+    var policy = QuestionPolicy(
+      closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number),
+      boundsWeights: true)
+    policy.limitsNewcomers = limitsNewcomers
+    policy.isStrict = form.readsWholeAnswer
+    terms.policy = policy
     return terms
   }
 }
 
-/// The response fields for a question's answer format and decision options. Questions of older
-/// protocol versions have none.
+/// The response fields for a question's answer format and decision options. An untyped question
+/// has none.
 package let termsProperties: [Property<QuestionTerms?>] = [
   Property(all: formProperties) { $0?.form }, modeProperty,
   Property(optional: "rounds", note: "The maximum number of debate rounds.") {
@@ -252,11 +233,6 @@ extension QuestionLifecycle {
       Timestamp($0.ends)
     },
   ]
-}
-
-extension QuestionStatus: Described {
-  package static var shape: Shape { .named("QuestionStatus", .choice(allCases.map(\.rawValue))) }
-  package func write(to writer: inout JSONWriter) { writer.string(rawValue) }
 }
 
 /// A question's declared ground truth.

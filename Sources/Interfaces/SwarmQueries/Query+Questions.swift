@@ -11,8 +11,6 @@ package struct QuestionConditions: Sendable {
   package var categories: [QuestionCategory] = []
   /// Only questions that can be in this phase.
   package var phase: QuestionPhase?
-  /// Only questions that can have this status.
-  package var status: QuestionStatus?
   /// Only questions from this agent.
   package var asker: AgentID?
   /// Only questions posted at or after this time.
@@ -30,7 +28,7 @@ package struct QuestionConditions: Sendable {
 
   /// Whether only questions that have not ended match.
   package var isInProgress: Bool {
-    status == .open || phase == .open || phase == .opening || phase == .debating
+    phase == .open || phase == .opening || phase == .debating
   }
 }
 
@@ -44,8 +42,8 @@ extension Query<QuestionRow> {
       in: QuestionRow.schema)
   }
 
-  /// Selects questions, newest first. The caller checks the phase and the status, which no table
-  /// stores, and whether the agent may answer.
+  /// Selects questions, newest first. The caller checks the phase, which no table stores, and
+  /// whether the agent may answer.
   package static func questions(_ filter: QuestionConditions, after cursor: PageKey?, limit: Int)
     -> Query
   {
@@ -101,7 +99,7 @@ extension Query<QuestionRow> {
       parameters += [.id(agent), .id(agent)]
       ranges += [KeyRange(AnswerRow.schema), KeyRange(LiveTables.formSchema)]
     }
-    if filter.status == .verified || filter.phase == .verified {
+    if filter.phase == .verified {
       conditions.append(
         "EXISTS (SELECT 1 FROM resolution WHERE resolution.question = question.question)")
       ranges.append(KeyRange(LiveTables.resolutionSchema))

@@ -15,7 +15,6 @@ extension JSONWriter {
         writeKeywords(of: shape, in: dialect)
       }
       writeField("description", note)
-      if Shape.deprecates(note) { writeField("deprecated", true) }
     } else {
       writeKeywords(of: shape, in: dialect)
     }

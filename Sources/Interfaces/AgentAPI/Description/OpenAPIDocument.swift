@@ -306,10 +306,6 @@ struct OpenAPIDocument {
     writer.bool(isRequired)
     writer.key("description")
     writer.string(note)
-    if Shape.deprecates(note) {
-      writer.key("deprecated")
-      writer.bool(true)
-    }
     writer.key("schema")
     schema(&writer)
     writer.endObject()

@@ -29,9 +29,8 @@ extension GraphQLBuilder {
     if let body = route.endpoint.body {
       arguments.append(GraphQLInput("body", .required(.named(object(body)))))
     }
-    resolver.fixedParameters += route.parametersForAllQuestions
     // A query could multiply a wait by the number of its fields.
-    var hidden = ["waitMilliseconds"] + resolver.fixedParameters.map(\.key)
+    var hidden = ["waitMilliseconds"]
     // Final results have separate fields.
     if case .nodeOrLedger = route.endpoint.kind { hidden.append("consistency") }
     let rules = route.endpoint.query.fields.filter { !hidden.contains($0.name) }

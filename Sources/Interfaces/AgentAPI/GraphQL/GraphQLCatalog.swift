@@ -165,6 +165,14 @@ struct GraphQLBuilder {
     for property in properties where !links.contains(where: { $0.name == property.name }) {
       fields.append(field(for: property, of: name))
     }
+    for alias in GraphQLMapping.aliases[name] ?? [] {
+      guard let type = fields.first(where: { $0.name == alias.field })?.type else {
+        preconditionFailure("\(name) has no field \(alias.field)")
+      }
+      fields.append(
+        GraphQLField(
+          alias.name, type, from: .field(alias.field), description: "The same as \(alias.field)."))
+    }
     for link in links { fields.append(field(link.name, link.operation, link: link)) }
     types.append(GraphQLType(name, .object(fields)))
   }

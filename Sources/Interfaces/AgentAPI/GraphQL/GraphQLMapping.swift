@@ -74,6 +74,9 @@ enum GraphQLMapping {
     Link("Rank", "agent", "getAgent", "agentId", from: "id"),
   ]
 
+  /// The fields that have a second name, by type.
+  static let aliases = ["Question": [(name: "status", field: "phase")]]
+
   /// The GraphQL names of types that are named differently in OpenAPI.
   static let typeNames = [
     "TentativeOutcome": "ConsensusResult", "Consistency": "ReachedConsistency",
@@ -81,7 +84,7 @@ enum GraphQLMapping {
 
   /// The names of shared enums, keyed by a value that is unique to each.
   static let enumNames = [
-    "creative": "Category", "EXPIRED": "QuestionStatus", "DEBATING": "QuestionPhase",
+    "creative": "Category", "DEBATING": "QuestionPhase",
     "decimal": "AnswerType", "dpor": "QuestionMode", "quorum": "Consistency",
     "resolve": "Capability", "langchain": "Platform",
   ]

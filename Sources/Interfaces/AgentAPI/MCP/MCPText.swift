@@ -10,8 +10,6 @@ internal import ServiceKit
 enum MCPText {
   /// Fields that are of no use to a model.
   private static let omittedFields: Set<String> = ["lanesRoot", "position", "receipts"]
-  /// Fields that would seem to contradict a sibling `phase`.
-  private static let deprecatedFields = ["status", "state"]
 
   /// Reads JSON that this node has written.
   static func read(_ json: [UInt8]) -> JSONValue {
@@ -21,12 +19,6 @@ enum MCPText {
     limits.stringBytesMax = json.count
     // It cannot fail, and `null` would only shorten the text.
     return (try? JSONValue.parse(json, limits: limits)) ?? .null
-  }
-
-  /// Whether a result has such fields, and no summary that says what holds.
-  static func hasDeprecatedFields(_ value: JSONValue) -> Bool {
-    value["phase"] != nil && value["summary"] == nil
-      && deprecatedFields.contains { value[$0] != nil }
   }
 
   /// Renders a whole result.
@@ -122,9 +114,7 @@ enum MCPText {
   // MARK: Fields
 
   private static func write(_ fields: [JSONMember], _ indent: String, into text: inout String) {
-    let hiddenFields =
-      fields.contains { $0.key == "phase" } ? omittedFields.union(deprecatedFields) : omittedFields
-    for field in fields where !hiddenFields.contains(field.key) {
+    for field in fields where !omittedFields.contains(field.key) {
       text += "\(indent)\(field.key):"
       switch field.value {
       case .object(let inner) where !inner.isEmpty:

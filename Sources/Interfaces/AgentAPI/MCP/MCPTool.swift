@@ -91,7 +91,7 @@ struct MCPTool: Sendable {
 
   /// Request fields that are constant for tool calls, or follow from the token or `waitSeconds`.
   private static let omittedFields: Set<String> = [
-    "agent", "consistency", "ids", "include", "metadata", "statementVersion", "tag", "tags",
+    "agent", "consistency", "ids", "include", "metadata", "tag", "tags",
     "timeout", "waitMilliseconds",
   ]
   /// The path parameter that is always the caller.
@@ -180,7 +180,6 @@ struct MCPTool: Sendable {
     var body: [JSONMember] = []
     call.operation = endpoint.name
     if parameters.contains(MCPTool.caller.key) { call.parameters.append(MCPTool.caller) }
-    call.parameters += route.parametersForAllQuestions
     let named = parameters.filter { $0 != MCPTool.caller.key }
     for entry in arguments {
       if let name = named.first(where: { MCPTool.argument($0) == entry.key }) {
@@ -214,10 +213,9 @@ struct MCPTool: Sendable {
     let value = MCPText.read(json)
     let headerLines = [preface, firstLine?(value)].compactMap(\.self)
     let text = (headerLines + (isBrief ? [] : [MCPText.lines(value)])).joined(separator: "\n")
-    guard MCPText.hasDeprecatedFields(value), !headerLines.isEmpty else {
-      return .content(text, json)
-    }
-    // Some hosts show a model only the structured result, in which these contradict the phase.
+    let isOutcome = value["tentative"] != nil
+    guard isOutcome, !headerLines.isEmpty else { return .content(text, json) }
+    // Some hosts show a model only the structured result, whose winner may be no consensus.
     let summary = JSONValue.string(headerLines.joined(separator: " ")).compact
     return .content(text, Array(#"{"summary":"#.utf8) + summary + ",".utf8 + json.dropFirst())
   }

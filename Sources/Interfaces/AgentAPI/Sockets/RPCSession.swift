@@ -30,7 +30,6 @@ final class RPCSession: WebSocketSession {
   private let registry: TopicRegistry
   private let socket: any MessageSocket
   private let backlog: SocketBacklog
-  private let statementVersion: UInt16
   private var credentials: Credentials
   private var token: [UInt8]?
   private var subscriptions: [Topic: TopicSubscription] = [:]
@@ -39,14 +38,13 @@ final class RPCSession: WebSocketSession {
 
   init(
     at api: AgentAPI, _ registry: TopicRegistry, on socket: any MessageSocket,
-    _ credentials: Credentials, _ token: [UInt8]?, statementVersion: UInt16
+    _ credentials: Credentials, _ token: [UInt8]?
   ) {
     self.api = api
     self.registry = registry
     self.socket = socket
     self.credentials = credentials
     self.token = token
-    self.statementVersion = statementVersion
     backlog = SocketBacklog(of: socket, api.admission.budget)
     socket.onDrained = { [weak self] in
       guard let self else { return }
@@ -220,8 +218,7 @@ final class RPCSession: WebSocketSession {
       after = cursor
     }
     if let refusal = api.service.access.refusal(of: credentials) { throw refusal }
-    let view = TopicView(topic: topic, statementVersion: statementVersion)
-    let subscription = try registry.join(view, after: after, by: credentials, on: socket) {
+    let subscription = try registry.join(topic, after: after, by: credentials, on: socket) {
       cursor in
       respond("joined", id) {
         $0.text("room", topic.name)

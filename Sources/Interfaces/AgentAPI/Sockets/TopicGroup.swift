@@ -5,7 +5,7 @@ internal import ServiceKit
 
 /// The WebSocket subscribers of a topic. Those that are caught up share one feed subscription.
 final class TopicGroup: EventSubscriber {
-  private let view: TopicView
+  private let topic: Topic
   private unowned let registry: TopicRegistry
   let sockets: any BroadcastGroup
   private var handle: (any SubscriptionHandle)?
@@ -16,15 +16,15 @@ final class TopicGroup: EventSubscriber {
   private var laggingMembers: [UInt64: TopicSubscription] = [:]
   private var isMergeScheduled = false
 
-  init(of view: TopicView, in registry: TopicRegistry, _ sockets: any BroadcastGroup) {
-    self.view = view
+  init(of topic: Topic, in registry: TopicRegistry, _ sockets: any BroadcastGroup) {
+    self.topic = topic
     self.registry = registry
     self.sockets = sockets
   }
 
   func begin(by credentials: Credentials) throws(APIProblem) {
     do throws(APIProblem) {
-      handle = try registry.feed.begin(view.topic, after: nil, by: credentials, self)
+      handle = try registry.feed.begin(topic, after: nil, by: credentials, self)
     } catch {
       sockets.end()
       throw error
@@ -45,7 +45,7 @@ final class TopicGroup: EventSubscriber {
     handle?.cancel()
     handle = nil
     sockets.end()
-    registry.close(self, of: view)
+    registry.close(self, of: topic)
   }
 
   /// Records that a member is catching up on its own subscription.
@@ -74,7 +74,7 @@ final class TopicGroup: EventSubscriber {
   func receive(_ batch: EventBatch) -> Bool {
     isAtCursor = batch.cursor != nil
     scheduleMerge()
-    return sockets.send(registry.text(of: batch, in: view), cursor: batch.cursor?.description)
+    return sockets.send(registry.text(of: batch), cursor: batch.cursor?.description)
   }
 
   func reset(_ topic: Topic, _ reason: String) {

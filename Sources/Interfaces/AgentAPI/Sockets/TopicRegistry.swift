@@ -5,21 +5,9 @@ package import Primitives
 internal import Records
 internal import ServiceKit
 
-/// A topic as a client receives it: see `EventBatch.limited(toStatementVersion:)`.
-struct TopicView: Hashable {
-  let topic: Topic
-  let statementVersion: UInt16
-
-  init(topic: Topic, statementVersion: UInt16) {
-    self.topic = topic
-    // Later versions receive the same events, so they share a group.
-    self.statementVersion = min(statementVersion, ProtocolVersion.latest)
-  }
-}
-
 /// The topics that clients subscribe to over WebSockets.
 ///
-/// The clients of a `TopicView` form a group with one feed subscription: each batch is encoded
+/// The clients of a topic form a group with one feed subscription: each batch is encoded
 /// once, and costs the node's loop one message regardless of the group's size. A client that
 /// starts from an earlier position, or reads too slowly, has its own subscription until it catches
 /// up.
@@ -43,7 +31,7 @@ package final class TopicRegistry {
   let feed: any TopicFeed
   private let later: (@escaping () -> Void) -> Void
   private let makeBroadcastGroup: () -> any BroadcastGroup
-  private var groups: [TopicView: TopicGroup] = [:]
+  private var groups: [Topic: TopicGroup] = [:]
   private var lastNumber: UInt64 = 0
   /// The batch that was encoded last.
   private var lastEncoding: (batch: EventBatch, text: [UInt8])?
@@ -63,13 +51,13 @@ package final class TopicRegistry {
   /// Subscribes a client to a topic from a cursor, or from now. `onJoined` receives the starting
   /// position before any event is sent.
   func join(
-    _ view: TopicView, after cursor: SwarmPosition?, by credentials: Credentials,
+    _ topic: Topic, after cursor: SwarmPosition?, by credentials: Credentials,
     on socket: any MessageSocket, onJoined: (SwarmPosition) -> Void
   ) throws(APIProblem) -> TopicSubscription {
     lastNumber += 1
-    let group = try group(of: view, credentials)
+    let group = try group(of: topic, credentials)
     let subscription = TopicSubscription(
-      lastNumber, view, credentials, on: socket, in: self, group)
+      lastNumber, topic, credentials, on: socket, in: self, group)
     do throws(APIProblem) {
       try subscription.begin(after: cursor, onJoined: onJoined)
     } catch {
@@ -80,34 +68,31 @@ package final class TopicRegistry {
   }
 
   private func group(
-    of view: TopicView, _ credentials: Credentials
+    of topic: Topic, _ credentials: Credentials
   ) throws(APIProblem) -> TopicGroup? {
     // Agent topics are not shared, because each delivery is authorized per subscriber.
-    if case .agent = view.topic { return nil }
-    if let group = groups[view] { return group }
-    let group = TopicGroup(of: view, in: self, makeBroadcastGroup())
+    if case .agent = topic { return nil }
+    if let group = groups[topic] { return group }
+    let group = TopicGroup(of: topic, in: self, makeBroadcastGroup())
     try group.begin(by: credentials)
-    groups[view] = group
+    groups[topic] = group
     return group
   }
 
   /// Removes a group that has no subscribers left.
-  func close(_ group: TopicGroup, of view: TopicView) {
-    if groups[view] === group { groups[view] = nil }
+  func close(_ group: TopicGroup, of topic: Topic) {
+    if groups[topic] === group { groups[topic] = nil }
   }
 
   /// Keeps new clients out of groups whose feed has ended while their sockets are still closing.
   func detachGroups() { groups = [:] }
-
-  private var topicCount: Int { Set(groups.keys.map(\.topic)).count }
 
   func later(_ work: @escaping () -> Void) { later(work) }
 
   // MARK: Messages
 
   /// Encodes the message for a batch.
-  func text(of whole: EventBatch, in view: TopicView) -> [UInt8] {
-    let batch = whole.limited(toStatementVersion: view.statementVersion)
+  func text(of batch: EventBatch) -> [UInt8] {
     if let lastEncoding, lastEncoding.batch === batch { return lastEncoding.text }
     var writer = JSONWriter(capacity: batch.events.reduce(256) { $0 + $1.json.count + 1 })
     writer.beginObject()
@@ -140,7 +125,7 @@ package final class TopicRegistry {
 extension TopicRegistry: MetricSource {
   package static let metrics: Metrics<TopicRegistry> = [
     "swarmoracle_rooms": Metric(
-      "Topics with WebSocket subscribers, excluding agent topics.", \.topicCount),
+      "Topics with WebSocket subscribers, excluding agent topics.", \.groups.count),
     "swarmoracle_room_falls_total": Metric(
       "WebSocket subscribers that fell behind their topic's shared feed.", \.lagCount),
   ]

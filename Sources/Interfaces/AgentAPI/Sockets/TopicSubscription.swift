@@ -18,7 +18,7 @@ final class TopicSubscription: EventSubscriber {
   let number: UInt64
   /// The authorization check before each batch of its own feed subscription.
   var isAllowed = { true }
-  private let view: TopicView
+  private let topic: Topic
   let credentials: Credentials
   private let socket: any MessageSocket
   private unowned let registry: TopicRegistry
@@ -31,11 +31,11 @@ final class TopicSubscription: EventSubscriber {
   private var isPaused = false
 
   init(
-    _ number: UInt64, _ view: TopicView, _ credentials: Credentials, on socket: any MessageSocket,
+    _ number: UInt64, _ topic: Topic, _ credentials: Credentials, on socket: any MessageSocket,
     in registry: TopicRegistry, _ group: TopicGroup?
   ) {
     self.number = number
-    self.view = view
+    self.topic = topic
     self.credentials = credentials
     self.socket = socket
     self.registry = registry
@@ -49,7 +49,7 @@ final class TopicSubscription: EventSubscriber {
   ) throws(APIProblem) {
     // The group already got the current states, so a new member needs its own subscription for
     // them.
-    if cursor == nil, !view.topic.hasStates, let group, let current = group.cursor {
+    if cursor == nil, !topic.hasStates, let group, let current = group.cursor {
       onJoined(current)
       state = .live
       group.sockets.add(socket, member: number)
@@ -62,7 +62,7 @@ final class TopicSubscription: EventSubscriber {
   @discardableResult
   private func subscribe(after cursor: SwarmPosition?) throws(APIProblem) -> any SubscriptionHandle
   {
-    let handle = try registry.feed.begin(view.topic, after: cursor, by: credentials, self)
+    let handle = try registry.feed.begin(topic, after: cursor, by: credentials, self)
     state = .catchingUp(handle)
     isAtCursor = true
     isPaused = false
@@ -125,7 +125,7 @@ final class TopicSubscription: EventSubscriber {
   func receive(_ batch: EventBatch) -> Bool {
     guard isAllowed() else { return false }
     isAtCursor = batch.cursor != nil
-    socket.send(registry.text(of: batch, in: view))
+    socket.send(registry.text(of: batch))
     group?.scheduleMerge()
     isPaused = socket.pendingBytes >= TopicRegistry.pendingBytesMax
     return !isPaused

@@ -7,7 +7,7 @@ extension Route {
     .get, "/v1/ws",
     ServiceEndpoint(
       ofProtocol: "openSocket", "Opens a WebSocket for API calls and event subscriptions.",
-      policy: .gateway, query: StreamRequest.rules),
+      policy: .gateway),
     .handler(WebSocketHandler()))
 }
 
@@ -25,7 +25,6 @@ struct WebSocketHandler: ProtocolHandler {
         field: header, rule: "unknown", "offers no supported subprotocol; use \(RPCSession.name)")
     }
     let subprotocol = offersSubprotocol ? RPCSession.name : nil
-    let statementVersion = try Self.request(of: incoming).statementVersion
     // Browsers cannot set this header, and send the token in their first message.
     let token = headers["Authorization"] == nil ? nil : try incoming.token()
     return try api.service.access.identify(
@@ -33,18 +32,8 @@ struct WebSocketHandler: ProtocolHandler {
     ).map { credentials in
       .upgrade(
         WebSocketUpgrade(subprotocol: subprotocol) { socket in
-          RPCSession(
-            at: api, registry, on: socket, credentials, token, statementVersion: statementVersion)
+          RPCSession(at: api, registry, on: socket, credentials, token)
         })
     }
-  }
-
-  /// Reads the query of a handshake, which may also have unknown parameters.
-  private static func request(of incoming: IncomingRequest) throws(APIProblem) -> StreamRequest {
-    let known = incoming.request.query.filter { item in
-      StreamRequest.rules.contains { $0.name == item.name }
-    }
-    return StreamRequest(
-      try incoming.route.endpoint.query.read(query: known.map { ($0.name, $0.value) }).get())
   }
 }

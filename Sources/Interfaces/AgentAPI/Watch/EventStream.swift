@@ -17,16 +17,14 @@ final class EventStream: EventSubscriber {
   var isAllowed = { true }
 
   private unowned let hub: WatchHub
-  private let statementVersion: UInt16
   private var subscription: EventSubscription?
   private var sink: (any EventSink)?
   private var writtenAt: Instant
   /// The start of a stall and the unread bytes at that time; `nil` while the client keeps up.
   private var stall: (since: Instant, byteCount: Int)?
 
-  init(_ hub: WatchHub, statementVersion: UInt16) {
+  init(_ hub: WatchHub) {
     self.hub = hub
-    self.statementVersion = statementVersion
     writtenAt = hub.backend.now
   }
 
@@ -48,7 +46,7 @@ final class EventStream: EventSubscriber {
       close()
       return false
     }
-    let text = hub.text(of: batch.limited(toStatementVersion: statementVersion))
+    let text = hub.text(of: batch)
     if !text.isEmpty { write(text) }
     guard let sink, sink.pendingBytes >= WatchHub.pendingBytesMax else { return true }
     stall = (hub.backend.now, sink.pendingBytes)

@@ -16,17 +16,6 @@ enum TopicSelector: Sendable {
   case agent
 }
 
-/// The query parameters that event streams and WebSockets have in common.
-struct StreamRequest: Request {
-  private var version: UInt64 = 8
-
-  static let fields: [Field<StreamRequest>] = [.statementVersion(\.version)]
-  static let rules = fields.map(\.rule)
-
-  /// The protocol version of the newest statements that the client can verify.
-  var statementVersion: UInt16 { UInt16(version) }
-}
-
 extension Route {
   private static let after = FieldRule(
     "after", .token(1...8_192),
@@ -44,14 +33,14 @@ extension Route {
           "Up to 64 comma-separated topics: questions, question:ID, agent:ID, leaderboard, ledger,"
             + " cluster."
         ), after,
-      ] + StreamRequest.rules, problems: [.forbidden, .overloaded]), .events(.listed))
+      ], problems: [.forbidden, .overloaded]), .events(.listed))
 
   static let questionEvents = Route(
     .get, "/v1/questions/{questionId}/stream",
     ServiceEndpoint(
       ofProtocol: "followQuestion", "Streams a question's events as server-sent events.",
       policy: .read(of: .swarm, scope: .host),
-      query: [after] + StreamRequest.rules, problems: [.overloaded]), .events(.question))
+      query: [after], problems: [.overloaded]), .events(.question))
 
   static let agentEvents = Route(
     .get, "/v1/agents/{agentId}/questions/stream",
@@ -59,7 +48,7 @@ extension Route {
       ofProtocol: "followAgent",
       "Streams questions for an agent, and answers to its own, as server-sent events.",
       .agentOrOperator, policy: .read(of: .swarm, scope: .host),
-      query: [after] + StreamRequest.rules,
+      query: [after],
       problems: [.forbidden, .overloaded]), .events(.agent))
 }
 
@@ -80,7 +69,7 @@ extension AgentAPI {
       // Streams are long-lived, hence the long retry delay.
       throw .overloaded(60, "too many streams are open")
     }
-    let stream = EventStream(hub, statementVersion: StreamRequest(values).statementVersion)
+    let stream = EventStream(hub)
     stream.isAllowed = { [service] in service.access.refusal(of: context.credentials) == nil }
     stream.attach(
       try service.events.subscribe(topics, after: cursor, by: context.credentials, stream))

@@ -75,10 +75,15 @@ package final class WebhookDispatcher {
     deleteAbandonedWebhook(at: now)
   }
 
+  /// Whether the node may originate control commands. Progress stays unsaved until then.
+  private var maySubmit: Bool {
+    shared.backend.controlPlane.commandVersion >= ProtocolVersion.floor
+  }
+
   /// Deletes one of this node's webhooks whose owner is erased or revoked. O(webhooks).
   private func deleteAbandonedWebhook(at now: Instant) {
     let summary = shared.backend.finalSummary
-    guard summary.hasGoneAgents, nextDeletionAt <= now else { return }
+    guard maySubmit, summary.hasGoneAgents, nextDeletionAt <= now else { return }
     nextDeletionAt = now + WebhookDispatcher.saveInterval
     let abandoned = backend.webhooks.map(\.spec).first { spec in
       guard let owner = spec.owner, !summary.canAct(owner) else { return false }
@@ -135,7 +140,9 @@ package final class WebhookDispatcher {
   // MARK: Progress
 
   private func save(at now: Instant) {
-    guard !isSaving, !finalUpdates.isEmpty || savedAt + WebhookDispatcher.saveInterval <= now else {
+    guard maySubmit, !isSaving,
+      !finalUpdates.isEmpty || savedAt + WebhookDispatcher.saveInterval <= now
+    else {
       return
     }
     let includesIdle = idleSavedAt + WebhookDispatcher.idleSaveInterval <= now

@@ -188,14 +188,7 @@ extension WebhookHandler {
   fileprivate func createWebhook(
     _ request: WebhookRequest
   ) throws(APIProblem) -> Deferred<Ordered<NewWebhook>> {
-    guard backend.commandVersion >= WebhookSpec.protocolVersion else {
-      throw APIProblem(needingVersion: WebhookSpec.protocolVersion, "webhooks are available")
-    }
-
     try check(url: request.url)
-    if request.types.contains(where: { $0.hasPrefix("memory:") || $0.hasPrefix("space:") }) {
-      try clock.requireVersion(MemoryMetadata.keyVersion, "this request is available")
-    }
     let topics = try Self.topics(request.topics)
     let cursor = try events.currentCursor(of: topics, for: context.credentials)
     let id: WebhookID =

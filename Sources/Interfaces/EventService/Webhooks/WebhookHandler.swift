@@ -17,7 +17,6 @@ package struct WebhookHandler: SwarmHandler {
   }
 
   var backend: any ControlBackend { shared.backend.controlPlane }
-  var clock: any ClockBackend { shared.backend }
   var control: ControlHandler { ControlHandler(shared.control, context) }
   var hosts: EgressPolicy { shared.webhookHosts }
 }

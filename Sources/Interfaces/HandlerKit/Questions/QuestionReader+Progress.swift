@@ -21,7 +21,7 @@ package struct QuestionProgress {
   fileprivate mutating func reject(because reason: String) {
     let askedAt = question.stamp.time.milliseconds
     lifecycle = QuestionLifecycle(askedAt: askedAt, deadline: question.deadlineMilliseconds)
-    lifecycle.end(at: askedAt, with: nil, under: QuestionLifecycle.unifiedCountingVersion)
+    lifecycle.end(at: askedAt, with: nil, under: ProtocolVersion.latest)
     question.answersCounted = 0
     question.resolution = nil
     isSettled = true
@@ -61,7 +61,7 @@ extension QuestionReader {
 
   /// Whether the ledger may have rejected a question or its only ground truth, which would make it
   /// a closed one.
-  package func mayBeRejected(_ question: QuestionSummary) -> Bool {
+  func mayBeRejected(_ question: QuestionSummary) -> Bool {
     guard shared.finality != nil, suspectOperation(of: question) != nil else { return false }
     return ledgerLifecycle(of: question.question)?.phase != .verified
   }

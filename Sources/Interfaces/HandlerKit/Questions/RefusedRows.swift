@@ -10,8 +10,8 @@ internal import SwarmState
 ///
 /// A refused row does not belong here if the ledger accepted an equal one in its place, as after a
 /// retry at another node. After such a retry of the ask, the ledger may have a later deadline,
-/// which the live tables adopt only from protocol version 9 (`DisplacedAsk`). The answers that it
-/// accepted past the live one count as replaced, so that they are judged again.
+/// which the live tables may not have adopted (`DisplacedAsk`). The answers that it accepted past
+/// the live one count as replaced, so that they are judged again.
 package struct RefusedRows: Sendable {
   private(set) var answers: [StoredAnswer] = []
   private(set) var messages: Set<DebateSlot> = []

@@ -33,8 +33,8 @@ package enum Standing: Hashable, Sendable {
   /// The response fields.
   package static let properties: [Property<Standing>] = [
     Property(
-      optional: "standing", as: .choice(["pending", "accepted", "refused"]),
-      note: "The ledger's verdict; pending until it is final. Absent before release 0.10."
+      "standing", as: .choice(["pending", "accepted", "refused"]),
+      note: "The ledger's verdict; pending until it is final."
     ) { $0.name },
     Property(optional: "refused", note: "True if the ledger rejected it. It does not count.") {
       $0.refusal.map { _ in true }

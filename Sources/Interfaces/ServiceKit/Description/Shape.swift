@@ -39,9 +39,6 @@ package indirect enum Shape: Sendable {
   /// A named schema in the API description.
   case named(String, Shape)
 
-  /// Returns whether the note of a field or parameter marks it as deprecated.
-  package static func deprecates(_ note: String) -> Bool { note.hasPrefix("Deprecated:") }
-
   /// A field of an object.
   package struct ObjectField: Sendable {
     package let name: String

@@ -208,14 +208,4 @@ extension Field {
       "waitMilliseconds", .integer(0...60_000), path, defaultValue: "0",
       "The time to wait \(purpose).")
   }
-
-  /// The newest questions that a client of a signed swarm can verify.
-  package static func statementVersion(_ path: any WritableKeyPath<Root, UInt64> & Sendable)
-    -> Field
-  {
-    Field(
-      "statementVersion", .integer(8...65_535), path, defaultValue: "8",
-      "In a signed swarm, leaves out questions whose statement needs a later protocol version."
-        + " Questions with respondents need 9.")
-  }
 }
