@@ -25,8 +25,10 @@ enum Examples {
       api: try address("127.0.0.1:\(8000 + number)"))
   }
 
-  static func genesis(_ numbers: [UInt64] = [1, 2, 3]) throws -> Genesis {
-    try Genesis(name: "example", createdMilliseconds: created, voters: numbers.map(voter))
+  static func genesis(_ numbers: [UInt64] = [1, 2, 3], rules: UInt16? = nil) throws -> Genesis {
+    try Genesis(
+      name: "example", createdMilliseconds: created, voters: numbers.map(voter),
+      protocolVersion: rules)
   }
 
   static func joinToken() throws -> JoinToken {

@@ -17,7 +17,8 @@ import Wire
     #expect(try Examples.genesis([3, 1, 2]).cluster == forward.cluster)
     #expect(try Examples.genesis([1, 2]).cluster != forward.cluster)
     let later = try Genesis(
-      name: "example", createdMilliseconds: Examples.created + 1, voters: forward.voters)
+      name: "example", createdMilliseconds: Examples.created + 1, voters: forward.voters,
+      protocolVersion: nil)
     #expect(later.cluster != forward.cluster)
   }
 
@@ -35,7 +36,7 @@ import Wire
       node: second.node, transport: second.transport, api: second.api, validates: false)
     let some = try Genesis(
       name: "example", createdMilliseconds: Examples.created,
-      voters: [try Examples.voter(1), nonValidator])
+      voters: [try Examples.voter(1), nonValidator], protocolVersion: nil)
     #expect(some.validators == [try Examples.voter(1).node] && some.cluster != all.cluster)
     #expect(try Genesis(json: some.json) == some)
     #expect(try Genesis(decoding: some.encoded) == some)
@@ -91,6 +92,56 @@ import Wire
     #expect(throws: ConfigurationError.self) { try plain.beginning(with: none) }
   }
 
+  @Test func `a new document names the latest protocol version, and its chain starts there`() throws
+  {
+    let genesis = try Genesis(
+      name: "example", createdMilliseconds: Examples.created, voters: [try Examples.voter(1)])
+    #expect(try Genesis(json: genesis.json).protocolVersion == ProtocolVersion.latest)
+    #expect(genesis.controlProtocolVersion == ProtocolVersion.latest)
+    #expect(genesis.chainProtocolVersion == ProtocolVersion.latest)
+  }
+
+  @Test func `a document without rules starts at the first protocol version`() throws {
+    let genesis = try Genesis(json: Examples.genesis().json)
+    #expect(!String(decoding: genesis.json, as: UTF8.self).contains("rules"))
+    #expect(genesis.controlProtocolVersion == 1 && genesis.chainProtocolVersion == 1)
+  }
+
+  @Test(arguments: [false, true])
+  func `the rules follow the voters in the encoding, and change the cluster id`(hasBase: Bool)
+    throws
+  {
+    let base = GenesisBase(chain: ChainID(digest: .zero), height: 7, root: .zero)
+    func example(rules: UInt16?) throws -> Genesis {
+      let genesis = try Examples.genesis([1], rules: rules)
+      return hasBase ? try genesis.beginning(with: base) : genesis
+    }
+    let genesis = try example(rules: 10)
+    let nameAndVoter = try Examples.genesis([1]).encoded.dropFirst()
+    let baseBytes = Digest.zero.bytes + [7, 0, 0, 0, 0, 0, 0, 0] + Digest.zero.bytes
+    var expected: [UInt8] = [hasBase ? 5 : 4]
+    expected += nameAndVoter
+    // The validator flag, and the version.
+    expected += [1, 10, 0]
+    if hasBase { expected += baseBytes }
+    #expect(genesis.encoded == expected)
+    #expect(try Genesis(decoding: expected) == genesis)
+    #expect(try Genesis(json: genesis.json) == genesis)
+    for other in [nil, 9] as [UInt16?] {
+      #expect(try example(rules: other).cluster != genesis.cluster)
+    }
+    for count in expected.indices {
+      #expect(throws: WireError.self) { try Genesis(decoding: Array(expected[..<count])) }
+    }
+  }
+
+  @Test func `rejects version 0 and an unknown layout`() throws {
+    #expect(throws: ConfigurationError.self) { try Examples.genesis(rules: 0) }
+    let bytes = try Examples.genesis(rules: 10).encoded
+    #expect(throws: WireError.self) { try Genesis(decoding: bytes.dropLast(2) + [0, 0]) }
+    #expect(throws: WireError.unknownTag(6)) { try Genesis(decoding: [6] + bytes.dropFirst()) }
+  }
+
   @Test func `finds its voters`() throws {
     let genesis = try Examples.genesis([1, 2])
     #expect(try genesis.voter(NodeID(key: Examples.key(2).publicKey)) == Examples.voter(2))
@@ -127,6 +178,7 @@ import Wire
     ("\"api\"", "\"apj\"", "voters[0].api: the key is missing"),
     ("\"node\": \"", "\"node\": \"zz", "expected a public key of 64 hexadecimal digits"),
     ("]", "], \"more\": 1", "more: unknown key; valid keys are base, cluster, createdMilliseconds"),
+    ("]", "], \"rules\": 0", "rules is 0: expected an integer from 1 to 65"),
     ("{", "[", "not valid JSON"),
   ])
   func `names the invalid field`(find: String, replacement: String, expected: String) throws {

@@ -25,7 +25,6 @@ import Testing
     #expect(token.text.hasPrefix("sot1_"))
     #expect(try JoinToken(text: token.text) == token)
     #expect(try JoinToken(text: token.text).checkpoint == checkpoint && plain.checkpoint == nil)
-    #expect(try JoinToken(text: "sot2_" + token.text.dropFirst(5)) == token)
   }
 
   @Test func `is rejected after any single-character change`() throws {

@@ -138,7 +138,7 @@ import Testing
       node: key.node, transport: settings.transportListen[0], api: settings.apiListen)
     let genesis = try Genesis(
       name: "example", createdMilliseconds: Examples.created,
-      voters: isVoter ? [voter] : [try Examples.voter(1)])
+      voters: isVoter ? [voter] : [try Examples.voter(1)], protocolVersion: nil)
     try NodeConfiguration.write(
       settings, genesis: genesis, operatorToken: .generate(), joinToken: joinToken,
       in: directory.path)

@@ -16,7 +16,7 @@ package struct EmbeddingSettings: Hashable, Sendable {
   /// See `queryPrefix`.
   package var documentPrefix = ""
 
-  /// The URLs to try, most likely first. Releases before 0.8 accepted any URL with a scheme.
+  /// The URLs to try, most likely first. Any HTTP or HTTPS URL yields at least one.
   package var endpoints: [String] {
     guard let address = ModelAddress(url, endpoint: "/embeddings") else {
       return url.hasPrefix("http://") || url.hasPrefix("https://") ? ["\(url)/embeddings"] : []

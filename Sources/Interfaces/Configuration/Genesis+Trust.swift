@@ -13,7 +13,7 @@ extension Genesis {
   /// The chain's initial state.
   package var chainBase: GenesisBase? { swarm.map(\.base) ?? base }
   /// The chain's initial protocol version.
-  package var chainProtocolVersion: UInt16 { swarm?.protocolVersion ?? ProtocolVersion.initial }
+  package var chainProtocolVersion: UInt16 { swarm?.protocolVersion ?? controlProtocolVersion }
 
   /// The trust anchor for verifying proofs and ledgers: the chain and the first epoch's validators.
   /// `nil` if they are not a valid validator set.
@@ -66,8 +66,7 @@ extension SwarmGenesis {
       "validators", count: 1...SwarmGenesis.hostsMax, of: "node IDs",
       "expected 64 hexadecimal digits"
     ) { Digest(hexadecimal: $0).map(NodeID.init) }
-    let version = try fields.integer(
-      "rules", in: Int(SwarmGenesis.minimumVersion)...Int(UInt16.max))
+    let version = try fields.integer("rules", in: Genesis.protocolVersions)
     self.init(
       cluster: cluster, name: name, nonce: nonce, protocolVersion: UInt16(version),
       validators: nodes ?? [],
@@ -75,7 +74,7 @@ extension SwarmGenesis {
     base = try fields.optionalObject("base").map { try GenesisBase($0) }
     try fields.expectNoMore()
     guard isValid else {
-      throw fields.refusal("name", name, "expected a valid name and distinct validators")
+      throw fields.refusal("name", name, "expected a valid name, rules and distinct validators")
     }
   }
 }

@@ -37,11 +37,21 @@ package struct Genesis: Hashable, Sendable {
   package static let fileName = "genesis.json"
   /// The format version that this release reads and writes.
   static let version = 1
-  /// The first canonical byte of a document with non-validating voters. Older releases reject it.
-  private static let versionWithNonValidators: UInt8 = 2
-  /// The first canonical byte of a document with a base. Older releases reject it. This format also
-  /// has a validator flag per voter.
-  private static let versionWithBase: UInt8 = 3
+  /// The values of the field `rules`.
+  static let protocolVersions = 1...Int(UInt16.max)
+
+  /// The first canonical byte, which says what the document holds. All but `plain` have a validator
+  /// flag per voter.
+  private enum Layout: UInt8 {
+    case plain = 1
+    case withNonValidators
+    case withBase
+    case withRules
+    case withRulesAndBase
+
+    var hasRules: Bool { self == .withRules || self == .withRulesAndBase }
+    var hasBase: Bool { self == .withBase || self == .withRulesAndBase }
+  }
 
   /// The cluster's display name.
   package let name: String
@@ -49,6 +59,8 @@ package struct Genesis: Hashable, Sendable {
   package let createdMilliseconds: UInt64
   /// The voters, ordered by node.
   package let voters: [Voter]
+  /// The protocol version with which the cluster begins; `nil` if the document names none.
+  package let protocolVersion: UInt16?
   /// The chain's initial state; `nil` if it starts empty.
   package let base: GenesisBase?
   /// The swarm whose chain the document is for; `nil` for `main`. It is not part of the cluster's
@@ -58,7 +70,8 @@ package struct Genesis: Hashable, Sendable {
   /// Creates a document, rejecting names, counts and duplicates that would not survive a round
   /// trip.
   package init(
-    name: String, createdMilliseconds: UInt64, voters: [Voter], base: GenesisBase? = nil
+    name: String, createdMilliseconds: UInt64, voters: [Voter],
+    protocolVersion: UInt16? = ProtocolVersion.advertised, base: GenesisBase? = nil
   ) throws {
     try Name.check(name, key: "cluster", source: Genesis.fileName)
     guard createdMilliseconds < 1 << 48 else {
@@ -89,6 +102,11 @@ package struct Genesis: Hashable, Sendable {
         source: Genesis.fileName, key: "voters", value: "a list of \(voters.count)",
         reason: "at least one voter must be a validator")
     }
+    if let protocolVersion, !Genesis.protocolVersions.contains(Int(protocolVersion)) {
+      throw ConfigurationError(
+        source: Genesis.fileName, key: "rules", value: "\(protocolVersion)",
+        reason: "expected a protocol version")
+    }
     if let base, !(1...BlockLimits.numberMax).contains(base.height) {
       throw ConfigurationError(
         source: Genesis.fileName, key: "base.height", value: "\(base.height)",
@@ -97,6 +115,7 @@ package struct Genesis: Hashable, Sendable {
     self.name = name
     self.createdMilliseconds = createdMilliseconds
     self.voters = ordered
+    self.protocolVersion = protocolVersion
     self.base = base
   }
 
@@ -106,7 +125,8 @@ package struct Genesis: Hashable, Sendable {
     genesis.swarm?.base = base
     if swarm != nil { return genesis }
     return try Genesis(
-      name: name, createdMilliseconds: createdMilliseconds, voters: voters, base: base)
+      name: name, createdMilliseconds: createdMilliseconds, voters: voters,
+      protocolVersion: protocolVersion, base: base)
   }
 
   /// The validators of the first epoch, ordered by node.
@@ -123,8 +143,8 @@ package struct Genesis: Hashable, Sendable {
 
 extension Genesis: WireCodable {
   package func encode(into writer: inout WireWriter) {
-    let version = canonicalVersion
-    writer.write(version)
+    let layout = layout
+    writer.write(layout.rawValue)
     writer.writeText(name)
     writer.write(createdMilliseconds)
     writer.writeVariable(UInt64(voters.count))
@@ -132,22 +152,21 @@ extension Genesis: WireCodable {
       writer.write(voter.node.key)
       writer.writeText(voter.transport.description)
       writer.writeText(voter.api.description)
-      if version > Genesis.version { writer.write(UInt8(voter.validates ? 1 : 0)) }
+      if layout != .plain { writer.write(UInt8(voter.validates ? 1 : 0)) }
     }
+    if let protocolVersion { writer.write(protocolVersion) }
     base?.encode(into: &writer)
   }
 
-  private var canonicalVersion: UInt8 {
-    if base != nil { return Genesis.versionWithBase }
-    return voters.allSatisfy(\.validates)
-      ? UInt8(Genesis.version) : Genesis.versionWithNonValidators
+  private var layout: Layout {
+    if protocolVersion != nil { return base == nil ? .withRules : .withRulesAndBase }
+    if base != nil { return .withBase }
+    return voters.allSatisfy(\.validates) ? .plain : .withNonValidators
   }
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
-    let version = try cursor.readUInt8(span)
-    guard (UInt8(Genesis.version)...Genesis.versionWithBase).contains(version) else {
-      throw .unknownTag(version)
-    }
+    let tag = try cursor.readUInt8(span)
+    guard let layout = Layout(rawValue: tag) else { throw .unknownTag(tag) }
     let name = try cursor.readText(span, limit: Name.bytesMax)
     let created = try cursor.readUInt64(span)
     let count = try cursor.readCount(span, limit: Genesis.votersMax, bytesEach: 34)
@@ -157,20 +176,20 @@ extension Genesis: WireCodable {
       if let last = voters.last, last.node >= node { throw .notCanonical }
       let transport = try cursor.readAddress(span)
       let api = try cursor.readAddress(span)
-      let flag = version > Genesis.version ? try cursor.readUInt8(span) : 1
+      let flag = layout == .plain ? 1 : try cursor.readUInt8(span)
       guard flag < 2 else { throw .notCanonical }
       voters.append(Voter(node: node, transport: transport, api: api, validates: flag == 1))
     }
-    var base: GenesisBase?
-    if version == Genesis.versionWithBase {
-      base = try GenesisBase(from: span, at: &cursor)
-    }
+    let protocolVersion = layout.hasRules ? try cursor.readUInt16(span) : nil
+    let base = layout.hasBase ? try GenesisBase(from: span, at: &cursor) : nil
     do {
-      try self.init(name: name, createdMilliseconds: created, voters: voters, base: base)
+      try self.init(
+        name: name, createdMilliseconds: created, voters: voters, protocolVersion: protocolVersion,
+        base: base)
     } catch {
       throw .invalid("an invalid genesis")
     }
-    guard version == canonicalVersion else { throw .notCanonical }
+    guard layout == self.layout else { throw .notCanonical }
   }
 }
 
@@ -198,11 +217,13 @@ extension Genesis {
       try entry.expectNoMore()
       return voter
     }
+    let protocolVersion = try fields.optionalInteger("rules", in: Genesis.protocolVersions)
     let base = try fields.optionalObject("base").map { try GenesisBase($0) }
     let swarm = try fields.optionalObject("swarm")
     try fields.expectNoMore()
     try self.init(
-      name: name, createdMilliseconds: UInt64(created), voters: voters, base: base)
+      name: name, createdMilliseconds: UInt64(created), voters: voters,
+      protocolVersion: protocolVersion.map { UInt16($0) }, base: base)
     self.swarm = try swarm.map { try SwarmGenesis($0, in: cluster) }
   }
 
@@ -216,6 +237,7 @@ extension Genesis {
           JSONMember(key: "api", value: .string(voter.api.description)),
         ] + (voter.validates ? [] : [JSONMember(key: "validates", value: .bool(false))]))
     }
+    let rules = protocolVersion.map { [JSONMember(key: "rules", value: .integer(Int64($0)))] } ?? []
     return JSONLayout.bytes(
       .object(
         [
@@ -223,7 +245,7 @@ extension Genesis {
           JSONMember(key: "cluster", value: .string(name)),
           JSONMember(key: "createdMilliseconds", value: .integer(Int64(createdMilliseconds))),
           JSONMember(key: "voters", value: .array(voters)),
-        ] + (base.map { [JSONMember(key: "base", value: $0.json)] } ?? []) + swarmFields))
+        ] + rules + (base.map { [JSONMember(key: "base", value: $0.json)] } ?? []) + swarmFields))
   }
 }
 

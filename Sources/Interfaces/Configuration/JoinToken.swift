@@ -13,8 +13,6 @@ package struct JoinToken: Hashable, SignedValue {
   package static let signatureDomain = SignatureDomain.joinToken
   /// The prefix of all versions, by which scripts recognize join tokens.
   package static let prefix = "sot1_"
-  /// A legacy prefix of version 2, which is still accepted.
-  private static let legacyPrefix = "sot2_"
   package static let textBytesMax = 32_768
   /// The host in the address of a group invitation, whose nodes have their own (RFC 2606).
   package static let groupHost = "group.invalid"
@@ -109,8 +107,7 @@ extension JoinToken {
       throw JoinToken.refusal(
         "longer than \(JoinToken.textBytesMax) characters; this is not a join token")
     }
-    guard characters.hasPrefix(JoinToken.prefix) || characters.hasPrefix(JoinToken.legacyPrefix)
-    else {
+    guard characters.hasPrefix(JoinToken.prefix) else {
       throw JoinToken.refusal("a join token starts with \(JoinToken.prefix)")
     }
     guard let bytes = Base32.bytes(characters.dropFirst(JoinToken.prefix.count)),

@@ -6,7 +6,7 @@ package import Records
 
 /// Everything a node needs to start: its settings with the documents and secrets they reference.
 package struct NodeConfiguration: Sendable {
-  /// The file in which `node init --join` stores the join token.
+  /// The file in which `node join` stores the join token.
   package static let joinTokenFileName = "join.ticket"
   /// The marker file of a node that has been admitted and no longer needs its join token.
   package static let joinedFileName = "joined"

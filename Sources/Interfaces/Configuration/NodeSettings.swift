@@ -314,7 +314,6 @@ extension NodeSettings {
 
   private var additionalFields: [JSONMember] {
     var fields: [JSONMember] = []
-    // Omitted when false: earlier releases reject unknown fields.
     if isReadOnly { fields.append(JSONMember(key: "readOnly", value: .bool(true))) }
     if allowsRemoteFaults { fields.append(JSONMember(key: "remoteFaults", value: .bool(true))) }
     if trashDays != 7 { fields.append(JSONMember(key: "trashDays", value: .number(trashDays))) }
