@@ -41,7 +41,7 @@ final class EngineNode {
       members: (1...count).map {
         ReplicaMember(node: EngineNode.node($0), lanes: [EngineNode.lane($0)])
       },
-      ownLane: EngineNode.lane(number), protocolVersion: ProtocolVersion.latest, isCaughtUp: true)
+      ownLane: EngineNode.lane(number), isCaughtUp: true)
     engine = try EngineNode.open(rows, directory, node, view)
   }
 

@@ -13,7 +13,7 @@ struct MessageTests {
 
   private static var queries: [SpaceQuery] {
     var filtered = SpaceQuery(
-      space, .recall("tea", Embedding(numbers: [1, -2], model: 0)), atMilliseconds: 1_234_567)
+      space, .recall("tea", Embedding(numbers: [1, -2], model: 7)), atMilliseconds: 1_234_567)
     filtered.filter.forms = [.fact, .skill]
     filtered.filter.session = "s"
     filtered.filter.tags = ["a", "b"]
@@ -24,7 +24,6 @@ struct MessageTests {
     (positioned.filter.key, positioned.filter.author) = ("k", MemoryWriter.ann)
     positioned.filter.metadata =
       (try? MetadataFilter(json: Array(#"{"n":{"$gt":1}}"#.utf8))) ?? MetadataFilter()
-    (filtered.isExtended, filtered.filter.since) = (false, 0)
     let position = ListPosition(time: -9, sequence: 1, tiebreaker: -2)
     let kinds: [SpaceQuery.Kind] = [
       .page(beyond: position, count: 20, isAscending: true),
@@ -62,6 +61,17 @@ struct MessageTests {
     var fetch = ReplicaFetch()
     (fetch.spaces, fetch.texts) = ([Self.space], [Self.memory])
     try check(fetch)
+  }
+
+  @Test func `a query and a response are marked with their format, and need the mark`() {
+    var query = SpaceQuery(Self.space, .texts([]), atMilliseconds: 1).encoded
+    #expect(query[24...27] == [5, 0, 3, 0])
+    query[24] = 3
+    #expect(throws: WireError.unknownTag(3)) { try SpaceQuery(decoding: query) }
+    var response = SpaceResponse().encoded
+    #expect(response[4...7] == [0, 0, 0, 0x80])
+    response[7] = 0
+    #expect(throws: WireError.self) { try SpaceResponse(decoding: response) }
   }
 
   @Test func `a batch is split into parts that fit in a message`() {

@@ -22,8 +22,6 @@ struct ReplicaCluster {
     var receivesLog = true
     /// Whether the node drops all requests although it counts as reachable.
     var isSilent = false
-    /// Whether the node confirms every batch unchecked, as nodes before protocol version 7 do.
-    var isLegacy = false
     var labels: [String] = []
     /// The nodes that this node believes to be edges, if its view is wrong.
     var believedEdges: Set<Int>?
@@ -39,7 +37,6 @@ struct ReplicaCluster {
   private static let latency = TimeSpan.milliseconds(10)
 
   var nodes: [Node]
-  var protocolVersion = ProtocolVersion.latest
   var random: Xoshiro256
   /// The fraction of messages that are lost.
   var loss = Ratio.zero
@@ -226,7 +223,6 @@ struct ReplicaCluster {
     let second = Instant(nanoseconds: now.nanoseconds / 1_000_000_000 * 1_000_000_000)
     return ReplicaView(
       members: members, ownLane: Self.lane(index), labels: nodes[index].labels,
-      protocolVersion: protocolVersion,
       isCaughtUp: nodes[index].isCaughtUp,
       completeAsOf: isComplete ? second : nodes[index].core.view.completeAsOf)
   }
@@ -237,8 +233,7 @@ struct ReplicaCluster {
       guard !nodes[receiver].isSilent else { return }
       let effects =
         isRunning(receiver) ? try step(receiver, .request(0, request, from: nodes[sender].id)) : nil
-      var body = effects?.responses.first?.body
-      if nodes[receiver].isLegacy, request.kind == .keep, body != nil { body = [1] }
+      let body = effects?.responses.first?.body
       messages.append(.response(id: id, incarnation: incarnation, body, to: sender))
     case .response(let id, let incarnation, let body, let receiver):
       guard isRunning(receiver), nodes[receiver].incarnation == incarnation else { return }

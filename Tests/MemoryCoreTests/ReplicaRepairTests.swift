@@ -203,15 +203,14 @@ struct ReplicaRepairTests {
     }
   }
 
-  @Test func `a receipt has a canonical encoding, and the legacy one still decodes`() throws {
+  @Test func `a receipt has a canonical encoding`() throws {
     #expect(KeepReceipt().encoded == [2, 0, 0])
-    #expect(try KeepReceipt(decoding: [1]).isChecked == false)
     var receipt = KeepReceipt()
     receipt.foreignSpaces = [SpaceID(high: 0, low: 3)]
     let bytes = receipt.encoded
     #expect(bytes == [2, 0, 1] + [UInt8](repeating: 0, count: 15) + [3])
     #expect(try KeepReceipt(decoding: bytes) == receipt)
-    for malformed in bytes.indices.map({ Array(bytes[..<$0]) }) + [[1, 0], [3]] {
+    for malformed in bytes.indices.map({ Array(bytes[..<$0]) }) + [[1], [3]] {
       #expect(throws: WireError.self) { try KeepReceipt(decoding: malformed) }
     }
   }

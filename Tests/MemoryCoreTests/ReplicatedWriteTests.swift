@@ -55,13 +55,12 @@ struct ReplicatedWriteTests {
     #expect(cluster.readers(of: card).count == 2)
   }
 
-  @Test(arguments: [true, false], [6, 7] as [UInt16])
+  @Test(arguments: [true, false])
   func `a space whose key is lost gets a new one and reports the lost memories`(
-    isQuorum: Bool, version: UInt16
+    isQuorum: Bool
   ) throws {
     for (writer, agent) in [(0, ReplicaCluster.owner), (3, AgentID(high: 2, low: 2))] {
       var cluster = try ReplicaCluster(4)
-      cluster.protocolVersion = version
       let space = try cluster.makeSpace()
       let replicas = cluster.replicas(of: space)
       let old = try cluster.write(in: space, at: replicas[0])
@@ -76,31 +75,11 @@ struct ReplicatedWriteTests {
       for card in cards { #expect(cluster.readers(of: card) == replicas.sorted()) }
       let summary = try #require(cluster.nodes[0].core.directory.space(space))
       #expect(summary.keys.count == 2 && summary.owner == ReplicaCluster.owner)
-      #expect(
-        cluster.log.allSatisfy { SwarmOperation.memory($0.operation).protocolVersion <= version })
       for replica in replicas {
         #expect(cluster.nodes[replica].core.lost(in: space) == [old.memory])
         #expect(cluster.status(replica).isReady)
       }
     }
-  }
-
-  @Test(arguments: [true, false], [(old: 1, isLost: true), (1, false), (3, false)])
-  func `a legacy node's confirmation counts only if no replica reports a missing key`(
-    isQuorum: Bool, state: (old: Int, isLost: Bool)
-  ) throws {
-    var cluster = try ReplicaCluster(4)
-    cluster.protocolVersion = 6
-    let space = try cluster.makeSpace()
-    let replicas = cluster.replicas(of: space)
-    for replica in replicas.prefix(state.old) { cluster.nodes[replica].isLegacy = true }
-    for replica in replicas where state.isLost { cluster.restart(replica, wiping: true) }
-    try cluster.run(.seconds(1))
-    let card = try cluster.write(
-      in: space, at: cluster.others(than: replicas)[0], isQuorum: isQuorum)
-    try cluster.run(.seconds(2))
-    #expect(cluster.readers(of: card) == replicas.sorted())
-    #expect(cluster.nodes[0].core.directory.space(space)?.keys.count == (state.isLost ? 2 : 1))
   }
 
   @Test func `a stored text whose key is lost is reported until it is deleted`() throws {

@@ -9,7 +9,7 @@ internal import TextSearch
 package struct Embedding: Hashable, Sendable {
   /// The components, folded to the dimensions of a `TextVector`.
   package let numbers: [Int8]
-  /// The model's `EmbeddingModel.tag`; 0 from an older node that does not send it.
+  /// The model's `EmbeddingModel.tag`.
   package let model: Int64
 
   package init(numbers: [Int8], model: Int64) {

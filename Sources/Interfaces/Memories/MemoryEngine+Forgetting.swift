@@ -67,7 +67,6 @@ extension MemoryEngine {
   private func bridges(over erased: [MemorySummary], _ reader: SpaceReader) throws
     -> [MemoryOperation]
   {
-    guard replication.view.protocolVersion >= MemoryOverwrite.protocolVersion else { return [] }
     let successors = Dictionary(erased.map { ($0.card.memory, $0.replacement) }) { first, _ in first
     }
     return try erased.flatMap { version -> [MemoryOperation] in

@@ -24,9 +24,9 @@ extension MemoryEngine {
     if case .superseded = query.kind { label = EntryLabels.superseded(label) }
     let lowerBound = ListPosition(time: filter.since, sequence: .min, tiebreaker: .min)
     let upperBound = ListPosition(time: filter.until, sequence: .max, tiebreaker: .max)
-    let start = query.isExtended ? position : try position.map { try resolved($0, in: space) }
     var cursor =
-      isAscending ? max(lowerBound, start ?? lowerBound) : min(upperBound, start ?? upperBound)
+      isAscending
+      ? max(lowerBound, position ?? lowerBound) : min(upperBound, position ?? upperBound)
     var skipped = 0
     while response.hits.count < count {
       let limit = max(count - response.hits.count, min(skipped, 256))
@@ -44,27 +44,14 @@ extension MemoryEngine {
           skipped += 1
           continue
         }
-        let hitPosition = query.isExtended ? cursor : .init(time: cursor.time, rank: entry.memory)
-        response.hits.append(SpaceHit(entry.memory, at: hitPosition))
+        response.hits.append(SpaceHit(entry.memory, at: cursor))
       }
       if entries.count < limit { return }
-      if skipped >= MemoryEngine.skippedMax, query.isExtended, response.hits.count < count {
+      if skipped >= MemoryEngine.skippedMax, response.hits.count < count {
         response.scannedThrough = cursor
         return
       }
     }
-  }
-
-  /// Converts a list position from before protocol version 7, which is a time and an ID.
-  private func resolved(_ position: ListPosition, in space: SpaceID) throws -> ListPosition {
-    let memory: MemoryID = position.rank()
-    if let entry = try catalog.entry(of: memory, in: space), entry.state == .ready,
-      entry.labels.position.time == position.time
-    {
-      return entry.labels.position
-    }
-    let writeTime = try reader(of: space).memory(memory)?.stamp.time.raw ?? .max
-    return ListPosition(time: position.time, sequence: Int64(clamping: writeTime), of: memory)
   }
 
   /// Returns the next page of sessions, most recently active first.
@@ -123,9 +110,7 @@ extension MemoryEngine {
   /// Returns the operations that supersede hidden versions. They are repeated once a second until
   /// they are applied.
   func overwrites(at now: Instant) throws -> [MemoryOperation] {
-    guard replication.view.protocolVersion >= MemoryOverwrite.protocolVersion,
-      replication.view.isCaughtUp
-    else { return [] }
+    guard replication.view.isCaughtUp else { return [] }
     if let last = indexing.overwrittenAt, now < last + .seconds(1) { return [] }
     return try catalog.hiddenEntries(limit: 256).compactMap { entry in
       indexing.overwrittenAt = now

@@ -74,7 +74,6 @@ extension MemoryEngine {
 
   private func response(_ query: SpaceQuery, isAllReadable: Bool) throws -> SpaceResponse {
     var response = SpaceResponse()
-    response.isExtended = query.isExtended
     let space = query.space
     let isReplica = replication.isReplica(of: space)
     if case .texts(let memories) = query.kind {
@@ -166,7 +165,7 @@ extension MemoryEngine {
     _ words: String, _ embedding: Embedding?, _ query: SpaceQuery,
     into response: inout SpaceResponse
   ) throws {
-    let isComparable = embedding.map { $0.model == 0 || $0.model == model?.tag } ?? false
+    let isComparable = embedding.map { $0.model == model?.tag } ?? false
     var text = TextQuery(
       "\(words) \(MemoryOutline.months(in: words))",
       vector: isComparable ? embedding.flatMap { TextVector($0.numbers) } : nil)

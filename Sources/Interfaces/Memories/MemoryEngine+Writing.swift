@@ -28,11 +28,6 @@ package struct NewMemory: Sendable {
     self.expiresMilliseconds = expiresMilliseconds
     self.replaced = replaced
   }
-
-  /// Whether the stored bytes are this text. Versions before 0.8 appended a model's vector.
-  fileprivate func isStored(as stored: [UInt8]) -> Bool {
-    stored == text || stored.starts(with: text.dropLast() + Array(#","model":"#.utf8))
-  }
 }
 
 /// Memories whose texts are stored locally and whose operations remain to be written.
@@ -204,9 +199,7 @@ extension MemoryEngine {
   /// also covers memories that have not reached this node.
   func restricting(_ card: MemoryMetadata) -> MemoryMetadata {
     var card = card
-    card.isRestricted =
-      !card.replaced.isEmpty && !isOwner(card.agent, of: card.space)
-      && replication.view.protocolVersion >= MemoryMetadata.keyVersion
+    card.isRestricted = !card.replaced.isEmpty && !isOwner(card.agent, of: card.space)
     return card
   }
 

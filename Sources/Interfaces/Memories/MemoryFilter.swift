@@ -18,8 +18,6 @@ package struct MemoryFilter: Hashable, Sendable {
   package var rewardMillionths: Int64?
   /// The required success value.
   package var isSuccess: Bool?
-
-  // The remaining conditions need protocol version 7.
   package var key: String?
   package var metadata = MetadataFilter()
   package var author: AgentID?
@@ -29,11 +27,6 @@ package struct MemoryFilter: Hashable, Sendable {
   package var ignoresNeighbours = false
 
   package init() {}
-
-  /// Whether any condition needs protocol version 7.
-  package var isExtended: Bool {
-    key != nil || !metadata.json.isEmpty || author != nil || ignoresValidity || ignoresNeighbours
-  }
 
   /// Values that every matching memory has, the most selective first.
   var required: [Facet] {
@@ -54,15 +47,14 @@ package struct MemoryFilter: Hashable, Sendable {
 }
 
 extension MemoryFilter {
-  func encode(into writer: inout WireWriter, isExtended: Bool) {
+  func encode(into writer: inout WireWriter) {
     writer.writeBytes(forms.map(\.rawValue))
     writer.writeText(session ?? "")
     writer.writeVariable(UInt64(tags.count))
     for tag in tags { writer.writeText(tag) }
-    for time in [since, until] { writer.write(signed: isExtended ? time : max(0, time)) }
+    for time in [since, until] { writer.write(signed: time) }
     writer.write(signed: rewardMillionths ?? .min)
     writer.write(optional: isSuccess)
-    guard isExtended else { return }
     writer.writeText(key ?? "")
     writer.writeBytes(metadata.json)
     writer.writeBytes(author?.bytes ?? [])
@@ -70,7 +62,7 @@ extension MemoryFilter {
   }
 
   init(
-    from span: borrowing RawSpan, at cursor: inout WireCursor, isExtended: Bool
+    from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) {
     for raw in try cursor.readBytes(span, limit: MemoryForm.allCases.count) {
       guard let form = MemoryForm(rawValue: raw) else { throw .unknownTag(raw) }
@@ -86,7 +78,6 @@ extension MemoryFilter {
     let reward = try cursor.readSigned(span)
     rewardMillionths = reward == .min ? nil : reward
     isSuccess = try cursor.readOptionalFlag(span)
-    guard isExtended else { return }
     let key = try cursor.readText(span, limit: 1_024)
     self.key = key.isEmpty ? nil : key
     let json = try cursor.readBytes(span, limit: MetadataFilter.bytesMax)

@@ -14,7 +14,7 @@ struct MemoryOutline: Sendable {
   private static let searchableFields = [
     "name", "description", "task", "text", "input", "output", "critique", "type", "code",
   ]
-  /// Fields added by an import, or by a node before version 0.8.
+  /// Fields of a stored text that its author did not write.
   private static let addedFields: Set = ["createdAt", "sequence", "model", "vector"]
 
   /// Parses a text. Anything but a JSON object yields an empty outline.

@@ -74,8 +74,6 @@ package struct MetadataFilter: Hashable, Sendable {
 
   /// The filter as JSON; empty if it has no conditions.
   package private(set) var json: [UInt8] = []
-  /// Whether it has an operator that needs protocol version 8.
-  package private(set) var hasExtendedOperators = false
   private var conditions: [Condition] = []
   private var alternatives: [Alternatives] = []
 
@@ -114,7 +112,6 @@ package struct MetadataFilter: Hashable, Sendable {
     guard !operands.isEmpty, !hasEmptyOperand else {
       throw Fault(detail: "requires a list of non-empty filters for $\(connective.rawValue)")
     }
-    hasExtendedOperators = true
     guard connective != .and else { return try add(.array(operands), at: "") }
     let filters = try operands.map { operand throws(Fault) in
       var filter = MetadataFilter()
@@ -180,7 +177,6 @@ package struct MetadataFilter: Hashable, Sendable {
         throw Fault(
           detail: "has an empty string for $\(comparison.rawValue) of \(path.dropFirst())")
       }
-      hasExtendedOperators = true
     }
     conditions.append(Condition(path: path, comparison: comparison, operands: Set(operands)))
   }

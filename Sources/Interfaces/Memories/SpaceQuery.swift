@@ -3,7 +3,7 @@ package import Wire
 
 /// A query to a replica of a space.
 package struct SpaceQuery: Equatable, Sendable {
-  /// The kind of request. All but `recall`, `page` and `texts` need protocol version 7.
+  /// The kind of request.
   package enum Kind: Hashable, Sendable {
     /// The best matches of a query, with scores; the query may have a model's embedding.
     case recall(String, Embedding?)
@@ -22,7 +22,7 @@ package struct SpaceQuery: Equatable, Sendable {
     case versions(ofKeys: [String])
     /// The other versions with the key and author of one of the given memories, with its index.
     case hidden(by: [MemoryID])
-    /// The next page of hidden and superseded versions, newest first. It needs protocol version 8.
+    /// The next page of hidden and superseded versions, newest first.
     case superseded(beyond: ListPosition?, count: UInt16)
   }
 
@@ -37,9 +37,6 @@ package struct SpaceQuery: Equatable, Sendable {
   package var atMilliseconds: UInt64
   /// The writes that the response must reflect.
   package var position = SwarmPosition()
-  /// Whether query and response use the format of protocol version 7. The older format has no
-  /// `position`, and its list positions are a time and the two halves of a memory ID.
-  package var isExtended = true
 
   package init(_ space: SpaceID, _ kind: Kind, atMilliseconds: UInt64) {
     self.space = space
@@ -53,18 +50,16 @@ package struct SpaceQuery: Equatable, Sendable {
 extension SpaceQuery: WireCodable {
   package static var encodedBytesMax: Int { 1 << 16 }
   private static var queryBytesMax: Int { 1 << 13 }
-  /// Precedes the kind's tag in an extended query.
-  private static var extendedTag: UInt8 { 5 }
+  /// Precedes the position.
+  private static var formatTag: UInt8 { 5 }
 
   package func encode(into writer: inout WireWriter) {
     writer.write(space)
     writer.write(atMilliseconds)
-    if isExtended {
-      writer.write(Self.extendedTag)
-      writer.writeText(position.isOrigin ? "" : position.description)
-    }
+    writer.write(Self.formatTag)
+    writer.writeText(position.isOrigin ? "" : position.description)
     encodeKind(into: &writer)
-    filter.encode(into: &writer, isExtended: isExtended)
+    filter.encode(into: &writer)
   }
 
   private func encodeKind(into writer: inout WireWriter) {
@@ -78,7 +73,7 @@ extension SpaceQuery: WireCodable {
       writer.write(UInt8(1))
       writer.writeText(words)
       writer.writeBytes((embedding?.numbers ?? []).map { UInt8(bitPattern: $0) })
-      if isExtended { writer.write(UInt64(bitPattern: embedding?.model ?? 0)) }
+      writer.write(signed: embedding?.model ?? 0)
     case .page(let position, let count, let isAscending):
       writer.write(UInt8(isAscending ? 6 : 2))
       writer.write(position ?? Self.start)
@@ -109,28 +104,26 @@ extension SpaceQuery: WireCodable {
   ) throws(WireError) {
     space = try cursor.readIdentifier(span)
     atMilliseconds = try cursor.readUInt64(span)
-    var tag = try cursor.readUInt8(span)
-    isExtended = tag == Self.extendedTag
-    if isExtended {
-      let text = try cursor.readText(span, limit: Self.encodedBytesMax / 4)
-      if !text.isEmpty {
-        guard let position = SwarmPosition(text) else { throw .unknownTag(tag) }
-        self.position = position
-      }
-      tag = try cursor.readUInt8(span)
+    let format = try cursor.readUInt8(span)
+    guard format == Self.formatTag else { throw .unknownTag(format) }
+    let text = try cursor.readText(span, limit: Self.encodedBytesMax / 4)
+    if !text.isEmpty {
+      guard let position = SwarmPosition(text) else { throw .invalid("a malformed position") }
+      self.position = position
     }
-    kind = try Self.kind(tag, from: span, at: &cursor, isExtended: isExtended)
-    filter = try MemoryFilter(from: span, at: &cursor, isExtended: isExtended)
+    kind = try Self.kind(from: span, at: &cursor)
+    filter = try MemoryFilter(from: span, at: &cursor)
   }
 
   private static func kind(
-    _ tag: UInt8, from span: borrowing RawSpan, at cursor: inout WireCursor, isExtended: Bool
+    from span: borrowing RawSpan, at cursor: inout WireCursor
   ) throws(WireError) -> Kind {
+    let tag = try cursor.readUInt8(span)
     switch tag {
     case 1:
       let words = try cursor.readText(span, limit: queryBytesMax)
       let numbers = try cursor.readBytes(span, limit: 384).map { Int8(bitPattern: $0) }
-      let model = isExtended ? try cursor.readSigned(span) : 0
+      let model = try cursor.readSigned(span)
       return .recall(words, numbers.isEmpty ? nil : Embedding(numbers: numbers, model: model))
     case 2, 6, 7, 10:
       let rawPosition = try cursor.readPosition(span)
@@ -157,7 +150,6 @@ extension SpaceQuery: WireCodable {
 
 extension WireWriter {
   mutating func write(_ position: ListPosition) {
-    // Sequence and tie-breaker are encoded as an ID, which they are before protocol version 7.
     write(signed: position.time)
     write(position.rank() as MemoryID)
   }

@@ -1,6 +1,5 @@
 internal import Operations
 package import Records
-internal import Retrieval
 package import Wire
 
 /// A memory that matches a query.
@@ -33,8 +32,6 @@ package struct SpaceResponse: Hashable, Sendable {
   package var missing: UInt32 = 0
   /// The number of older duplicates that were omitted.
   package var omitted: UInt32 = 0
-  /// See `SpaceQuery.isExtended`. The following fields require it.
-  package var isExtended = true
   /// Whether a write that the query's position covers has not yet reached this replica.
   package var isBehind = false
   /// The number of searched memories that were not compared by the query's embedding.
@@ -63,28 +60,20 @@ package struct SpaceResponse: Hashable, Sendable {
 extension SpaceResponse: WireCodable {
   /// The limit on hits per response.
   package static var hitsMax: Int { 1_000 }
-  /// The bit of `missing` that marks an extended response. No space has that many memories.
-  private static var extendedBit: UInt32 { 1 << 31 }
+  /// The bit of `missing` that marks the format, and is always set.
+  private static var formatBit: UInt32 { 1 << 31 }
 
   package func encode(into writer: inout WireWriter) {
     writer.write(searched)
-    writer.write(isExtended ? missing | Self.extendedBit : missing)
+    writer.write(missing | Self.formatBit)
     writer.write(omitted)
     writer.writeVariable(UInt64(hits.count))
     for hit in hits {
       writer.write(hit.memory)
-      if isExtended {
-        writer.write(hit.position)
-        writer.write(hit.number)
-      } else {
-        // Sent as a lexical score without a cosine, which an older node ranks in the same order.
-        writer.write(signed: max(0, hit.position.time))
-        writer.write(hit.number)
-        writer.write(UInt32(0))
-      }
+      writer.write(hit.position)
+      writer.write(hit.number)
       writer.writeBytes(hit.text)
     }
-    guard isExtended else { return }
     for flag in [isBehind, awaitsVectors, isApproximate, scannedThrough != nil] {
       writer.write(optional: flag)
     }
@@ -97,25 +86,15 @@ extension SpaceResponse: WireCodable {
   ) throws(WireError) {
     searched = try cursor.readUInt32(span)
     let flagged = try cursor.readUInt32(span)
-    missing = flagged & ~Self.extendedBit
-    isExtended = flagged & Self.extendedBit != 0
+    guard flagged & Self.formatBit != 0 else { throw .invalid("an unknown response format") }
+    missing = flagged & ~Self.formatBit
     omitted = try cursor.readUInt32(span)
-    var cosines: [Int32] = []
     for _ in 0..<(try cursor.readCount(span, limit: Self.hitsMax, bytesEach: 33)) {
       let memory: MemoryID = try cursor.readIdentifier(span)
-      let position =
-        isExtended
-        ? try cursor.readPosition(span)
-        : ListPosition(time: Int64(min(try cursor.readUInt64(span), 1 << 48)), rank: memory)
-      var hit = SpaceHit(memory, at: position)
+      var hit = SpaceHit(memory, at: try cursor.readPosition(span))
       hit.number = try cursor.readUInt32(span)
-      if !isExtended { cosines.append(Int32(bitPattern: try cursor.readUInt32(span))) }
       hit.text = try cursor.readBytes(span, limit: Int(OperationLimits.memoryBytes.upperBound))
       hits.append(hit)
-    }
-    guard isExtended else {
-      score(with: cosines)
-      return
     }
     isBehind = try cursor.readOptionalFlag(span) == true
     awaitsVectors = try cursor.readOptionalFlag(span) == true
@@ -123,14 +102,5 @@ extension SpaceResponse: WireCodable {
     let isUnfinished = try cursor.readOptionalFlag(span) == true
     unembedded = try cursor.readUInt32(span)
     if isUnfinished { scannedThrough = try cursor.readPosition(span) }
-  }
-
-  /// Scores the hits of an older node, whose lexical scores are only relative to each other.
-  private mutating func score(with cosines: [Int32]) {
-    let maximum = Int64(max(1, hits.map(\.number).max() ?? 0))
-    for (index, cosine) in cosines.enumerated() {
-      let lexical = Ranking.unit * Int64(hits[index].number) / maximum
-      hits[index].number = UInt32((lexical + min(max(0, Int64(cosine)), Ranking.unit)) / 2)
-    }
   }
 }

@@ -43,10 +43,7 @@ extension MemoryReplication {
   private static let sweepInterval = TimeSpan.seconds(86_400)
 
   /// Whether the other members can know this node's labels, and so which spaces it replicates.
-  var areLabelsAnnounced: Bool {
-    view.protocolVersion < MemoryOperation.protocolVersion
-      || view.ownLane.map(directory.labels) ?? [] == view.labels
-  }
+  var areLabelsAnnounced: Bool { view.ownLane.map(directory.labels) ?? [] == view.labels }
 
   /// Erases forgotten spaces, and only then confirms that in this node's lane.
   mutating func eraseForgotten(
@@ -70,9 +67,7 @@ extension MemoryReplication {
     for copy in cleanup.strayCopies.keys.sorted() {
       if let deletion = cleanup.strayCopies[copy] { operations.append(.forget(deletion)) }
     }
-    guard !operations.isEmpty, view.protocolVersion >= MemoryOperation.protocolVersion,
-      view.ownLane != nil,
-      cleanup.announcementDue <= now.instant
+    guard !operations.isEmpty, view.ownLane != nil, cleanup.announcementDue <= now.instant
     else { return }
     cleanup.announcementDue = now.instant + MemoryReplication.announcementInterval
     effects.operations += operations.prefix(MemoryReplication.announcementsMax)

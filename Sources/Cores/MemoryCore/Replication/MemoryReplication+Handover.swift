@@ -29,11 +29,6 @@ extension MemoryReplication {
   /// The interval between passes, in which the surplus of further writes accumulates.
   private static let passInterval = TimeSpan.milliseconds(500)
 
-  /// Whether a member is the only replica of some space. O(spaces).
-  package func isSoleReplica(_ member: NodeID) -> Bool {
-    directory.spaces.contains { replicaSet(of: $0) == [member] }
-  }
-
   /// Whether every space that is placed on a member has another, reachable replica. O(spaces).
   package func isCovered(_ member: NodeID) -> Bool {
     directory.spaces.allSatisfy { space in

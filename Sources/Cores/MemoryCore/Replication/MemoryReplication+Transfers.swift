@@ -16,8 +16,6 @@ struct Delivery: Sendable {
   var pendingCount: Int
   var hasFailed = false
   var lacksKey = false
-  /// Whether the member's version is too old to report that it lacks the key.
-  var isUnchecked = false
   /// Whether the member does not consider itself a replica of the space.
   var isForeign = false
 
@@ -27,7 +25,6 @@ struct Delivery: Sendable {
   mutating func end(_ part: ReplicaBatch, _ receipt: KeepReceipt?) {
     pendingCount -= 1
     guard let receipt else { return hasFailed = true }
-    if !receipt.isChecked { isUnchecked = true }
     if !receipt.unreadableTexts.isEmpty {
       let unreadable = Set(receipt.unreadableTexts)
       if part.texts.contains(where: { unreadable.contains($0.memory) }) { lacksKey = true }

@@ -66,14 +66,7 @@ extension MemoryReplication {
           readers: isCommon ? .swarm : .owner, key: key.publicKey))
     }
     if summary.keys.contains(key.publicKey) { return nil }
-    if view.protocolVersion >= SpaceKey.protocolVersion {
-      return .addKey(SpaceKey(agent: agent, space: space, key: key.publicKey))
-    }
-    // Any description adds its key (D2). The owner's description can also overwrite a concurrent
-    // change, which is why `evaluate` does not renew keys in a partition before version 7.
-    var description = summary.description
-    (description.agent, description.key) = (agent, key.publicKey)
-    return .describe(description)
+    return .addKey(SpaceKey(agent: agent, space: space, key: key.publicKey))
   }
 
   /// Stores a write's texts locally and returns the batch for the replicas. The batch includes keys
@@ -154,18 +147,6 @@ extension MemoryReplication {
     delivery.isStored && (!delivery.lacksKey || !pending.write.batch.secrets.isEmpty)
   }
 
-  /// Returns the number of replicas that have the texts and the key. Replicas on an older version
-  /// count only if the key is known to exist, or if no other replica can report on it.
-  private func confirmations(among deliveries: [Delivery], _ pending: PendingWrite) -> Int {
-    let confirmed = deliveries.filter { isConfirmed($0, pending) }
-    if !pending.write.batch.secrets.isEmpty || confirmed.contains(where: { !$0.isUnchecked }) {
-      return confirmed.count
-    }
-    let isDenied = !pending.keylessReplicas.isEmpty || deliveries.contains(where: \.lacksKey)
-    let isOpen = now.instant < pending.keyDeadline && deliveries.contains { $0.pendingCount > 0 }
-    return isDenied || isOpen ? 0 : confirmed.count
-  }
-
   /// The outcome of a write; `nil` while it may still improve.
   private func evaluate(_ pending: PendingWrite, _ replicas: [NodeID]) -> ReplicaOutcome? {
     guard !directory.isForgotten(pending.space) else { return .unavailable }
@@ -174,7 +155,7 @@ extension MemoryReplication {
     }
     let majority = replicas.count / 2 + 1
     let requiredCount = write.isQuorum ? majority : 1
-    let confirmedCount = confirmations(among: deliveries.map(\.1), pending)
+    let confirmedCount = deliveries.count { isConfirmed($0.1, pending) }
     if confirmedCount >= requiredCount { return .replicated }
     let viableDeliveries = deliveries.filter { member, delivery in
       member == node || !delivery.hasFailed || isReachable(member)
@@ -184,8 +165,7 @@ extension MemoryReplication {
       isAlone || pending.keyDeadline <= now.instant
     {
       let storedCount = deliveries.count { $0.1.isStored || pending.keylessReplicas.contains($0.0) }
-      if storedCount >= majority { return .needsKey }
-      if !write.isQuorum, view.protocolVersion >= SpaceKey.protocolVersion { return .needsKey }
+      if storedCount >= majority || !write.isQuorum { return .needsKey }
     }
     return isAlone || viableDeliveries.count < requiredCount || write.deadline <= now.instant
       ? .unavailable : nil

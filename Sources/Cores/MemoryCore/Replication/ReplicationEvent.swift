@@ -43,8 +43,6 @@ package struct ReplicaView: Hashable, Sendable {
   package var ownLane: LaneID?
   /// The labels in this node's configuration.
   package var labels: [String]
-  /// The active protocol version.
-  package var protocolVersion: UInt16
   /// Whether lanes and Raft log have caught up, so that cards and members are current.
   package var isCaughtUp: Bool
   /// An instant such that this node has every bundle that any member had then.
@@ -52,13 +50,11 @@ package struct ReplicaView: Hashable, Sendable {
 
   package init(
     members: [ReplicaMember], ownLane: LaneID? = nil, labels: [String] = [],
-    protocolVersion: UInt16 = 0,
     isCaughtUp: Bool = false, completeAsOf: Instant? = nil
   ) {
     self.members = members
     self.ownLane = ownLane
     self.labels = labels
-    self.protocolVersion = protocolVersion
     self.isCaughtUp = isCaughtUp
     self.completeAsOf = completeAsOf
   }
