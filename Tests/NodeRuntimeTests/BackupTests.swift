@@ -125,9 +125,8 @@ struct BackupTests {
     var options = #"{"command":"backup","to":"\#(Self.archives(swarm))""#
     let secret = isEncrypted ? ArchiveSecret.generate() : nil
     options += secret.map { #","recipients":["\#($0.recipient.text)"]}"# } ?? "}"
-    try swarm.eventually("the protocol version has risen, and nothing is new") {
-      try swarm.get("/v1/control", from: 1)["rules"]?["inForce"]?.integer
-        == Int64(ProtocolVersion.latest) && call(swarm, options)["file"]?.string == nil
+    try swarm.eventually("nothing is new") {
+      try call(swarm, options)["file"]?.string == nil
     }
     func controlIndex() throws -> UInt64 {
       let archives = try ArchiveSet([Self.archives(swarm)], secret: secret)

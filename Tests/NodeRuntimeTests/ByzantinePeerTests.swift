@@ -202,7 +202,8 @@ struct ByzantinePeerTests {
     let lane = LaneID(digest: try #require(Digest(hexadecimal: frontier.key)))
     let malformed: [[UInt8]] = [
       [0], [9], [9] + Array(repeating: 1, count: 200_000), [1], [1, 2, 3],
-      [1] + Array(repeating: 0xFF, count: 2_000), [2], [2] + Array(repeating: 0, count: 2_000),
+      [1] + Array(repeating: 0xFF, count: 2_000), [2], [28],
+      [28] + Array(repeating: 0, count: 2_000),
       [3], [3, 0xFF], [3] + Array(repeating: 0, count: 2_000),
       [3] + SnapshotRequest.offer.encoded + [0],
     ]

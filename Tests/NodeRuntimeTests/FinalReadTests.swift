@@ -118,8 +118,7 @@ struct FinalReadTests {
 
   @Test func `a node serves a complete chain, and errors for data that it lacks`() throws {
     let swarm = try TestSwarm(voters: 1)
-    // Pin the protocol version, so that no upgrade ends the epoch.
-    let node = try swarm.start(1, variables: ["SWARMORACLE_RULES": "1"])
+    let node = try swarm.start(1)
     let trust = try FinalReadTests.trust(swarm)
     let written = try FinalReadTests.register(swarm)
     var audit = LedgerAudit(trust)

@@ -3,6 +3,7 @@ import Crypto
 import Foundation
 import HTTPClient
 import JSONText
+import Platform
 import Primitives
 import Records
 import Testing
@@ -18,17 +19,24 @@ extension TestSwarm {
     return try JoinToken(text: text)
   }
 
-  /// Runs `node init` with a join token. Returns the new node's directory and API URL.
+  /// Prepares a directory with `node join`. Returns the new node's directory and API URL.
   func join(
     _ name: String, _ joinToken: JoinToken, advertising address: String? = nil
   ) throws -> (directory: String, api: String) {
     let directory = "\(root)/\(name)"
     let api = try freeAddress()
-    let child = try NodeChild(
-      [
-        "node", "init", "--dir", directory, "--listen", "\(try freeAddress())", "--api", "\(api)",
-        "--join", joinToken.text,
-      ] + (address.map { ["--advertise", $0] } ?? []))
+    let listen = "\(try freeAddress())"
+    let settings: JSONValue = [
+      "transport": ["listen": .strings([listen]), "advertise": .string(address ?? listen)],
+      "api": ["listen": .string("\(api)"), "advertise": .string("\(api)")],
+    ]
+    let file = "\(root)/\(name).json"
+    try Files.replace(file, with: settings.compact)
+    // The command checks that the ports are free.
+    releasePorts()
+    let child = try NodeChild([
+      "node", "join", joinToken.text, "--dir", directory, "--no-start", "--settings", file,
+    ])
     guard child.waitForExit() == 0 else { throw Failure(description: child.log) }
     return (directory, "http://\(api)")
   }

@@ -4,6 +4,7 @@ import Foundation
 import HTTPClient
 import JSONText
 import LaneStorage
+import Records
 import Testing
 
 /// Memories on real nodes across corruption, repair and restarts.
@@ -18,9 +19,6 @@ struct MemoryCorruptionTests {
   /// Stores a memory as soon as the protocol version allows it; returns the token and its path.
   private func remember(_ swarm: TestSwarm) throws -> (token: String, path: String) {
     let token = try swarm.register("owner", level: "final")
-    try swarm.eventually("memories can be written") {
-      try swarm.get("/v1/control")["rules"]?["inForce"]?.integer ?? 0 >= 7
-    }
     let reply = try swarm.send(
       "POST", "/v1/memories?consistency=final", token: token, #"{"text":"\#(Self.text)"}"#)
     let id = try #require(try JSONValue.parse(reply.body)["id"]?.string)
@@ -120,7 +118,8 @@ struct MemoryCorruptionTests {
     for node in nodes { node.crash() }
     let restarted = try swarm.start(1)
     defer { restarted.crash() }
-    #expect(try swarm.get("/v1/control")["rules"]?["inForce"]?.integer ?? 0 >= 7)
+    #expect(
+      try swarm.get("/v1/control")["rules"]?["inForce"]?.integer == Int64(ProtocolVersion.latest))
     #expect(canRead(memory, swarm))
   }
 }

@@ -17,19 +17,12 @@ struct MemoryRecoveryTests {
     }
   }
 
-  /// Starts all voters and waits until they are ready under the newest protocol version.
-  private func start(_ swarm: TestSwarm, version: UInt16 = ProtocolVersion.latest) throws
-    -> [NodeChild]
-  {
+  /// Starts all voters and waits until they are healthy.
+  private func start(_ swarm: TestSwarm) throws -> [NodeChild] {
     let numbers = 1...swarm.members.count
-    let nodes = try numbers.map {
-      try swarm.start($0, variables: ["SWARMORACLE_RULES": "\(version)"])
-    }
-    try swarm.eventually("all nodes are ready") {
-      try numbers.allSatisfy { number in
-        try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-          == Int64(version) && conditions(swarm, number).allSatisfy { $0 == "old-members" }
-      }
+    let nodes = try numbers.map { try swarm.start($0) }
+    try swarm.eventually("all nodes are healthy") {
+      try numbers.allSatisfy { try conditions(swarm, $0).isEmpty }
     }
     return nodes
   }
@@ -97,20 +90,23 @@ struct MemoryRecoveryTests {
 
   @Test func `a replica that only one node cannot reach is not removed without a handover`() throws
   {
-    let swarm = try TestSwarm(voters: 3)
-    // Later versions relay the link.
-    let nodes = try start(swarm, version: 7)
+    let swarm = try TestSwarm(voters: 4)
+    let nodes = try start(swarm)
     defer { for node in nodes { node.crash() } }
     let token = try swarm.register("notes", level: "quorum")
     let space = try create("/v1/spaces", #"{"name":"one","holders":1}"#, swarm, token)
     let replica = try #require(
       try read("/v1/spaces/\(space)", swarm, token, at: 1)["holders"]?.array?.first?.string)
-    let observer = try #require(
-      swarm.members.firstIndex { $0.key.publicKey.hexadecimal != replica })
-    _ = try AdminClient.call(
-      path: "\(swarm.members[observer].directory)/\(NodeConfiguration.adminSocketName)",
-      line: #"{"command":"faults","faults":[{"peer":"\#(replica)","block":true}]}"#,
-      timeoutMilliseconds: 30_000)
+    let keys = swarm.members.map(\.key.publicKey.hexadecimal)
+    let others = keys.indices.filter { keys[$0] != replica }
+    let observer = others[0]
+    // The links form a line with the observer and the replica at its ends, so no node can relay.
+    for (member, peers) in [(observer, [replica, keys[others[2]]]), (others[1], [replica])] {
+      let faults = peers.map { #"{"peer":"\#($0)","block":true}"# }.joined(separator: ",")
+      _ = try AdminClient.call(
+        path: "\(swarm.members[member].directory)/\(NodeConfiguration.adminSocketName)",
+        line: #"{"command":"faults","faults":[\#(faults)]}"#, timeoutMilliseconds: 30_000)
+    }
     try swarm.eventually("the connection is lost") {
       try swarm.get("/v1/members", from: observer + 1)["members"]?.array?.contains {
         $0["node"]?.string == replica && $0["reachable"]?.bool == false

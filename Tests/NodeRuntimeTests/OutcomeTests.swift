@@ -17,11 +17,6 @@ struct OutcomeTests {
       let swarm = try TestSwarm(voters: voters)
       self.swarm = swarm
       nodes = try (1...voters).map { try swarm.start($0) }
-      for number in 1...voters {
-        try swarm.eventually("the newest rules are in force") {
-          try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer ?? 0 >= 7
-        }
-      }
       agents = try (0..<count).map {
         try swarm.register("Agent \($0)", level: "final", at: $0 % voters + 1)
       }

@@ -71,33 +71,6 @@ struct RestartTests {
     moved.crash()
   }
 
-  @Test func `the protocol version rises with the last upgrade, and downgrades are rejected`()
-    throws
-  {
-    let swarm = try TestSwarm(voters: 2)
-    let older = ["SWARMORACLE_RULES": "2"]
-    var nodes = [try swarm.start(1), try swarm.start(2, variables: older)]
-    defer { for node in nodes { node.crash() } }
-    func protocolVersion(_ number: Int) throws -> Int64? {
-      try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-    }
-    let name = swarm.members[1].key.publicKey.hexadecimal
-    try swarm.eventually("the first node hears which rules the other one knows") {
-      let view = try swarm.get("/v1/control")["view"]?.array ?? []
-      return view.first { $0["node"]?.string == name }?["rules"]?.integer == 2
-    }
-    try swarm.eventually("the rules rise as far as both know") { try protocolVersion(1) == 2 }
-    nodes[1].crash()
-    nodes[1] = try swarm.start(2)
-    for number in 1...2 {
-      try swarm.eventually("the rules rise") { try protocolVersion(number) == 9 }
-    }
-    nodes[1].crash()
-    nodes[1] = try swarm.start(2, variables: older)
-    #expect(nodes[0].line(containing: "a peer's version is too old", "0.10.0") != nil)
-    #expect(nodes[1].line(containing: "this cluster requires swarmoracle 0.10.0 or later") != nil)
-  }
-
   @Test func `SIGTERM stops a node cleanly, and in-flight requests get a response`() throws {
     let swarm = try TestSwarm(voters: 2)
     // The default connection limit is lowered to fit the open file limit.

@@ -13,12 +13,6 @@ struct RetryTests {
     let swarm = try TestSwarm(voters: 2)
     var nodes = [try swarm.start(1), try swarm.start(2)]
     defer { for node in nodes { node.crash() } }
-    for number in 1...2 {
-      try swarm.eventually("the latest protocol version is in force") {
-        try swarm.get("/v1/control", from: number)["rules"]?["inForce"]?.integer
-          == Int64(ProtocolVersion.latest)
-      }
-    }
     let token = try swarm.register("Ada", level: "quorum")
     func send(
       _ method: String, _ path: String, to number: Int = 1, key: String? = nil, _ body: String = ""

@@ -22,11 +22,12 @@ struct SignedClientTests {
     let genesis = SwarmGenesis(
       cluster: swarm.genesis.cluster, name: "shared",
       nonce: SwarmGenesis.nonce(admin: AgentID(publicKey: key.publicKey)),
-      protocolVersion: SwarmGenesis.signedVersion, validators: swarm.genesis.validators,
+      protocolVersion: ProtocolVersion.latest, validators: swarm.genesis.validators,
       followsHosts: false)
     let file = AgentKey(genesis, token: Entropy.digest().hexadecimal, seed: key.seed)
     let plan: JSONValue = [
       "name": "shared", "nonce": .string(genesis.nonce.description),
+      "rules": .integer(Int64(genesis.protocolVersion)),
       "adminToken": .string(file.token),
       "hosts": .strings(genesis.validators.map(\.key.hexadecimal)),
     ]

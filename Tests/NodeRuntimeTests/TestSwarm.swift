@@ -34,7 +34,8 @@ final class TestSwarm {
   private var children: [NodeChild] = []
 
   init(
-    voters: Int, limits: (inout NodeLimits) -> Void = { _ in },
+    voters: Int, rules: UInt16? = ProtocolVersion.latest,
+    limits: (inout NodeLimits) -> Void = { _ in },
     settings change: (inout NodeSettings) -> Void = { _ in }
   ) throws {
     var template = Array("/tmp/swarmoracle-test-XXXXXX".utf8CString)
@@ -54,7 +55,7 @@ final class TestSwarm {
       name: "test", createdMilliseconds: 1_767_225_600_000,
       voters: members.map {
         Voter(node: NodeID(key: $0.key.publicKey), transport: $0.transport, api: $0.api)
-      })
+      }, protocolVersion: rules)
     token = OperatorToken.generate()
     for member in members {
       var settings = NodeSettings(name: "node", transport: member.transport, api: member.api)

@@ -13,9 +13,6 @@ import Testing
 struct ValidatorTests {
   /// Four initial members and a fifth node that joined with a join token.
   private final class Fixture {
-    /// Pins the protocol version, so that only validator changes end an epoch.
-    static let pinnedVersion = ["SWARMORACLE_RULES": "1"]
-
     let swarm: TestSwarm
     let newcomer: (directory: String, api: String)
     let ids: [String]
@@ -23,9 +20,9 @@ struct ValidatorTests {
 
     init(limits: (inout NodeLimits) -> Void = { _ in }) throws {
       swarm = try TestSwarm(voters: 4, limits: limits)
-      nodes = try (1...4).map { [swarm] in try swarm.start($0, variables: Fixture.pinnedVersion) }
+      nodes = try (1...4).map { [swarm] in try swarm.start($0) }
       newcomer = try swarm.join("newcomer", try swarm.joinToken())
-      nodes.append(try swarm.start(newcomer.directory, variables: Fixture.pinnedVersion))
+      nodes.append(try swarm.start(newcomer.directory))
       let key = try NodeKey(contentsOf: "\(newcomer.directory)/\(NodeKey.fileName)")
       ids = swarm.members.map(\.key.publicKey.hexadecimal) + [key.node.key.hexadecimal]
     }
@@ -36,7 +33,7 @@ struct ValidatorTests {
     var apis: [String] { (1...4).map { swarm.api($0) } + [newcomer.api] }
 
     func start(_ number: Int) throws {
-      nodes[number - 1] = try swarm.start(directories[number - 1], variables: Fixture.pinnedVersion)
+      nodes[number - 1] = try swarm.start(directories[number - 1])
     }
 
     /// Sends a node the `consent` command and returns its response.
@@ -155,7 +152,7 @@ struct ValidatorTests {
       _ = try swarm.ask("What is number \(number) of many?", token: token)
     }
     let joiner = try swarm.join("late", try swarm.joinToken())
-    let late = try swarm.start(joiner.directory, variables: Fixture.pinnedVersion)
+    let late = try swarm.start(joiner.directory)
     defer { late.crash() }
     #expect(late.line(containing: "joined by a snapshot") != nil, "\(late.log)")
     try swarm.waitUntilConverged(fixture.apis + [joiner.api])

@@ -14,7 +14,7 @@ struct WebhookTests {
     let first = try swarm.start(1)
     let token = try swarm.register("Ada")
     let subscription = #"{"url":"\#(receiver.url)/hook","rooms":["questions"]}"#
-    try swarm.eventually("the rules rise that have webhooks") {
+    try swarm.eventually("the node has a leader, and accepts the webhook") {
       try swarm.send("POST", "/v1/webhooks", token: token, key: "one", subscription).status == 201
     }
     let question = try swarm.ask("What does the receiver miss?", token: token)

@@ -38,7 +38,7 @@ package struct ProtectionReport: Hashable, Sendable {
   package var hasAllData = false
   /// Whether it has no vote in Raft, as after it has lost its log.
   package var lacksRaftVote = false
-  /// The members that it reaches only through a relay. Empty before protocol version 9.
+  /// The members that it reaches only through a relay.
   package var relayedPeers: [NodeID] = []
   /// The pinned operator key; zero if there is none.
   package var operatorKey = Digest.zero

@@ -83,7 +83,6 @@ extension SwarmUsage: DescribedObject {
 package struct HostReport: Hashable, Sendable {
   /// The samples of one day, at intervals of 30 s.
   package static let historyMax = 2_880
-  package static let readOnlyVersion: UInt16 = 8
   private static let reasonsMax = 32
 
   /// Whether the host serves the swarm.
@@ -100,7 +99,7 @@ package struct HostReport: Hashable, Sendable {
   package var copiesBackups = false
   /// Whether the node encrypts what it stores.
   package var hasMasterKey = false
-  /// Whether the node rejects writes. It is a trailing byte, which needs `readOnlyVersion`.
+  /// Whether the node rejects writes. It is a trailing byte, sent only if set.
   package var isReadOnly = false
   /// The host's free memory.
   package var freeBytes: UInt64 = 0

@@ -12,7 +12,7 @@ package struct SwarmProtection: Sendable {
     package var voters: [NodeID] = []
     package var names: [NodeID: String] = [:]
     package var reachable: Set<NodeID> = []
-    /// The latest reports. A reachable node without one, such as an older release, counts as well.
+    /// The latest reports. A reachable node that has sent none yet counts as well.
     package var reports: [NodeID: ProtectionReport] = [:]
     package var nowMilliseconds: UInt64 = 0
     /// False once Raft has had no leader for longer than an election takes.

@@ -37,6 +37,8 @@ extension NodeHost {
   var settings: ControlSettings { withMachine { $0.control.state.settings } }
 
   var commandVersion: UInt16 { withMachine { $0.control.usableVersion } }
+  /// Whether the control state accepts commands other than those for membership and the version.
+  var acceptsCommands: Bool { commandVersion >= ProtocolVersion.floor }
   var controlRevision: UInt64 { withMachine { $0.control.state.revision } }
 
   // MARK: Effects
@@ -48,7 +50,7 @@ extension NodeHost {
     }
     for send in effects.sends { self.send(send) }
     for disconnect in effects.disconnects { links.drop(disconnect.peer, disconnect.reason) }
-    for outdated in effects.outdated { links.drop(outdated.peer, withVersion: outdated.rules) }
+    for outdated in effects.outdated { links.drop(outdated.peer, withVersion: outdated.version) }
     if let snapshotRequest = effects.snapshotJob { encode(snapshotRequest) }
     for (request, reply) in effects.replies {
       waits.end(WaitID(request.value), with: reply)

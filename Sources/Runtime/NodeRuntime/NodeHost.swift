@@ -176,7 +176,6 @@ final class NodeHost {
     guard fatal == nil else { return }
     if hasStepped { loop.requestTurnEnd() }
     links.pauseBundles(links.swarm.isBacklogged)
-    links.requestNames()
     let now = moment.instant
     var deadline = core.nextDeadline?.nanoseconds ?? .max
     for swarm in swarms {

@@ -8,7 +8,7 @@ internal import Telemetry
 /// The entry point of a node: opens its storage, starts its listeners and runs until it is stopped.
 package enum NodeProgram {
   /// The version of the program.
-  package static let version = "0.10.0"
+  package static let version = "0.11.0"
   /// The swarm that every node hosts.
   package static let swarmName = Genesis.swarmName
   /// Runs a node on this thread, which must be the first of the process.

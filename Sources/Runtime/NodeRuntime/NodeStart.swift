@@ -86,10 +86,12 @@ enum NodeStart {
   static func controlConfiguration(
     _ configuration: NodeConfiguration
   ) -> ControlPlaneConfiguration {
-    ControlPlaneConfiguration(
+    var control = ControlPlaneConfiguration(
       node: configuration.node, cluster: configuration.cluster,
       founders: configuration.genesis.voters.map(\.node), attributes: attributes(configuration),
       seed: Entropy.digest().words.0)
+    control.initialVersion = configuration.genesis.controlProtocolVersion
+    return control
   }
 
   /// Returns the attributes that the node advertises to other members.
@@ -102,18 +104,9 @@ enum NodeStart {
         address: settings.transportAdvertise.description,
         apiAddress: settings.apiURL,
         region: settings.region, zone: settings.zone,
-        role: settings.isEdge ? .edge : role, protocolVersion: advertisedVersion)
+        role: settings.isEdge ? .edge : role, protocolVersion: ProtocolVersion.advertised)
     else { preconditionFailure("an address or location exceeds its limit") }
     return attributes
-  }
-
-  /// The protocol version that the node advertises. `SWARMORACLE_RULES` lowers it, so that tests
-  /// can run an upgrade with one binary.
-  private static var advertisedVersion: UInt16 {
-    guard let text = Environment.value("SWARMORACLE_RULES"), let version = UInt16(text) else {
-      return ProtocolVersion.latest
-    }
-    return min(max(version, ProtocolVersion.initial), ProtocolVersion.latest)
   }
 
   // MARK: Listeners

@@ -124,8 +124,6 @@ package protocol PeerNetwork: AnyObject {
 package enum RequestKind: UInt8 {
   /// A range of bundles. Response: one frame per bundle.
   case pull = 1
-  /// Admission of a new node. Response: one `AdmissionReply` frame.
-  case join = 2
   /// A snapshot or a part of it. Response: a `SnapshotResponse` in one or more frames.
   case snapshot = 3
   /// Texts and keys of memories to store. Response: one frame once they are durable.

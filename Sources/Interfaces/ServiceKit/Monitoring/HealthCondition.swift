@@ -13,6 +13,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case joining
   case repairing
   case restoring
+  case upgrading
   case noQuorum = "no-quorum"
   case noLeader = "no-leader"
   case alone
@@ -122,6 +123,10 @@ package enum HealthCondition: String, CaseIterable, Sendable {
     .restoring: Row(
       "the node is loading its data before it serves requests",
       "wait; startup time grows with the amount of data", .noResponse),
+    .upgrading: Row(
+      "the node rejects writes until the protocol version has risen",
+      "wait a few seconds; if it persists, start a quorum of the voters and of the validators",
+      .notReady, retryAfter: 1...10),
     .noQuorum: Row(
       "too few Raft voters are reachable", "start the nodes that are down, or fix the network",
       .readyWithoutQuorum, debounce: 5),

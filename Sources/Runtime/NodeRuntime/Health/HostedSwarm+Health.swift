@@ -12,9 +12,9 @@ internal import SwarmRuntime
 extension HostedSwarm {
   /// Conditions that are logged where they begin.
   private static let loggedElsewhere: [HealthCondition] = [.diskFull, .stopping, .repairing]
-  /// Conditions that every start goes through.
+  /// Conditions that are a normal part of a start.
   private static let startupConditions: [HealthCondition] = [
-    .catchingUp, .memoriesBehind, .swarmsBehind,
+    .catchingUp, .memoriesBehind, .swarmsBehind, .upgrading,
   ]
 
   var conditions: [ConditionReport] {

@@ -165,22 +165,27 @@ extension NodeHost {
       ? nil : "no direct link between \(configuration.settings.name) and \(NodeHost.list(texts))"
   }
 
+  /// The members that are refused for their release, or else those that the upgrade waits for.
   private var olderMembers: String? {
-    guard main.protocolVersion < ProtocolVersion.latest else { return nil }
     let older = core.control.membership.members.filter {
       $0.state != .removed && $0.attributes.protocolVersion < ProtocolVersion.latest
     }
-    guard !older.isEmpty else { return nil }
-    let names = older.map { member in
-      let protocolVersion = member.attributes.protocolVersion
-      let version =
-        protocolVersion == 0
-        ? "unknown version" : ProtocolVersion.firstRelease(supporting: protocolVersion)
-      return "\(member.node.key.short) (\(version))"
+    // The version of a member that has not been heard from is 0.
+    let refused = older.filter {
+      (1..<ProtocolVersion.floor).contains($0.attributes.protocolVersion)
     }
-    return
-      "the features of version \(ProtocolVersion.firstRelease(supporting: ProtocolVersion.latest)) "
-      + "are waiting for " + NodeHost.list(names)
+    guard refused.isEmpty else {
+      return "\(NodeHost.list(refused.map(\.node.key.short))) cannot connect, because "
+        + PeerLinks.belowFloorAdvice
+    }
+    guard main.protocolVersion < ProtocolVersion.latest, !older.isEmpty else { return nil }
+    let names = older.map { member in
+      let isKnown = member.attributes.protocolVersion > 0
+      let release = isKnown ? ProtocolVersion.floorRelease : "unknown version"
+      return "\(member.node.key.short) (\(release))"
+    }
+    return "the features of version \(ProtocolVersion.latestRelease) are waiting for "
+      + NodeHost.list(names)
   }
 
   private static func list(_ names: [String]) -> String { names.joined(separator: ", ") }

@@ -63,9 +63,7 @@ final class ProtectionMonitor {
       node.main.isOpen && fleet.main.catchUp.isCaughtUp
       && !fleet.main.lastConditions.contains { Self.gaps.contains($0.condition) }
     report.lacksRaftVote = !node.withMachine { $0.control.hasVote }
-    if node.commandVersion >= ChangeTerms.groupVersion {
-      report.relayedPeers = node.links.relayedMembers.map(\.member)
-    }
+    report.relayedPeers = node.links.relayedMembers.map(\.member)
     report.operatorKey = node.trust.pinnedKey ?? .zero
     report.policySerial = node.trust.policy?.serial ?? 0
     for hosted in fleet.hosted {
@@ -76,8 +74,7 @@ final class ProtectionMonitor {
 
   /// Acts on the reports, and requests those that are oldest.
   func poll() {
-    guard node.commandVersion >= SwarmCommand.recoveryVersion else { return }
-    fleet.controlState.swarms.forEach(cancelTerminationIfUnsaved)
+    if node.acceptsCommands { fleet.controlState.swarms.forEach(cancelTerminationIfUnsaved) }
 
     let now = node.moment.instant
     let due = node.links.dialTargets.entries.map(\.key).filter { peer in

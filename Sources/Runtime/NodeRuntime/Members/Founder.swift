@@ -115,8 +115,8 @@ final class Founder: StartupTask {
     return [facts.rawValue]
   }
 
-  /// A member that runs an earlier release, or fetches a snapshot, does not know the request. Any
-  /// other peer may be a node that waits to join the new cluster.
+  /// A member that fetches a snapshot does not know the request. Any other peer may be a node that
+  /// waits to join the new cluster.
   func requestWasRejected(by member: PeerKey) {
     if asked.count < Self.askedMax { asked.insert(member) }
     if isInitialMember(member) { concludeThatItHasRun() }

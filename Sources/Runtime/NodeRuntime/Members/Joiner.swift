@@ -17,8 +17,6 @@ final class Joiner: StartupTask {
     /// Whether the node has the encryption and TLS of the members.
     case inquiry
     case enrollment
-    /// The only request that an issuer of a release before 0.9 knows.
-    case legacyJoin
   }
 
   private let configuration: NodeConfiguration
@@ -86,9 +84,6 @@ final class Joiner: StartupTask {
       apiAddress: configuration.settings.apiURL, signedWith: configuration.nodeKey.signingKey)
     switch request {
     case .inquiry: writer.write(RequestKind.inquire.rawValue)
-    case .legacyJoin:
-      writer.write(RequestKind.join.rawValue)
-      signed.encode(into: &writer)
     case .enrollment:
       writer.write(RequestKind.enroll.rawValue)
       signed.encode(into: &writer)
@@ -130,22 +125,12 @@ final class Joiner: StartupTask {
   }
 
   func requestWasRejected(by member: PeerKey) {
-    switch request {
-    case .inquiry:
-      logger.log(
-        .warning, "a member of an earlier release cannot say whether it uses encryption and TLS")
-      request = .enrollment
-    case .enrollment:
-      guard member == token.introducer.key else { return }
-      request = .legacyJoin
-    case .legacyJoin:
-      guard member == token.introducer.key else { return }
-      return refuse(
-        "it rejected the request; see its log for the reason, such as a join token that "
-          + "another node has used",
-        by: member)
-    }
-    proceed()
+    // An inquiry is repeated, since a member that fetches a snapshot does not respond to it.
+    guard request == .enrollment, member == token.introducer.key else { return }
+    refuse(
+      "it rejected the request; see its log for the reason, such as a join token that "
+        + "another node has used",
+      by: member)
   }
 
   func keyWasRefused(by member: PeerKey) {

@@ -110,7 +110,7 @@ final class MemberDuties {
   // MARK: Groups
 
   private func submitPlannedGroup() {
-    guard let group = plannedGroup, node.commandVersion >= ChangeTerms.groupVersion else { return }
+    guard let group = plannedGroup, node.acceptsCommands else { return }
     // A revoked or renewed invitation must not come back with a member that has lost its disk.
     guard !changes.contains(where: { $0.terms.kind == .group }) else { return plannedGroup = nil }
     guard runningTasks.insert(.submittingGroup).inserted else { return }

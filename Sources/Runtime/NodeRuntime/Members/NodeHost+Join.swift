@@ -23,18 +23,17 @@ extension NodeHost {
   /// The requests that are processed at once. Each may hold a thread for a second.
   private static let admissionsMax = 32
 
-  /// Verifies a join request. A request of an earlier release has no enrollment, and gets no
-  /// reason.
-  func admit(_ body: [UInt8], hasEnrollment: Bool, _ id: RequestID) {
+  /// Verifies a join request.
+  func admit(_ body: [UInt8], _ id: RequestID) {
     let request: JoinRequest
-    var enrollment: Enrollment?
+    let enrollment: Enrollment
     var name: String?
     do throws(WireError) {
       guard body.count <= JoinRequest.bytesMax else { throw .overLimit }
       var cursor = WireCursor()
       request = try JoinRequest(from: body.span.bytes, at: &cursor)
-      if hasEnrollment { enrollment = try Enrollment(from: body.span.bytes, at: &cursor) }
-      if hasEnrollment, cursor.offset < body.count {
+      enrollment = try Enrollment(from: body.span.bytes, at: &cursor)
+      if cursor.offset < body.count {
         name = try cursor.readText(body.span.bytes, limit: Name.bytesMax)
       }
       try cursor.expectEnd(body.span.bytes)
@@ -42,7 +41,7 @@ extension NodeHost {
       return links.rejectRequest(id, "\(error)")
     }
     guard Verified(checking: request) != nil, request.cluster == configuration.cluster,
-      isGuest(request.guest), enrollment?.node ?? request.node == request.node,
+      isGuest(request.guest), enrollment.node == request.node,
       let connection = links.transport.statistics(id.connection),
       connection.key == request.guest.key
     else { return links.rejectRequest(id, "it is not signed for this join token and cluster") }
@@ -56,32 +55,28 @@ extension NodeHost {
     }
     let applicant = isForGroup ? request.node : request.guest
     guard admissions.count < Self.admissionsMax, admissions.insert(applicant).inserted else {
-      return respond(.deferred("an earlier request is still being processed"), hasEnrollment, id)
+      return respond(.deferred("an earlier request is still being processed"), id)
     }
     admit(request, enrollment, name: name, from: connection.address) { [unowned self] in
       admissions.remove(applicant)
-      respond($0, hasEnrollment, id)
+      respond($0, id)
     }
   }
 
-  private func respond(_ reply: AdmissionReply, _ acceptsReason: Bool, _ id: RequestID) {
+  private func respond(_ reply: AdmissionReply, _ id: RequestID) {
     switch reply {
     case .admitted: break
     case .deferred(let reason), .refused(let reason):
-      guard acceptsReason else { return links.rejectRequest(id, reason) }
       logger.log(.warning, "did not admit a node", ["reason": reason])
     }
     links.respond(id, reply.encoded)
   }
 
   private func admit(
-    _ request: JoinRequest, _ enrollment: Enrollment?, name: String?, from source: SocketAddress,
+    _ request: JoinRequest, _ enrollment: Enrollment, name: String?, from source: SocketAddress,
     _ reply: @escaping Reply
   ) {
     let change = withMachine { $0.control.state.memberChange(request.guest) }
-    guard enrollment != nil || change == nil && trust.policy == nil else {
-      return reply(.refused("this cluster requires swarmoracle \(NodeProgram.version) or later"))
-    }
     if let refusal = change?.refusal(of: request.node, at: wallMilliseconds) {
       return reply(.refused("\(refusal)"))
     }
@@ -98,7 +93,7 @@ extension NodeHost {
             + "from \(source), so set transport.advertise"
         ))
     }
-    guard let change, let enrollment else {
+    guard let change else {
       if let refusal = claim(request.guest, for: request.node) { return reply(refusal) }
       return announce(request, level: .local, asVoter: guests[request.guest]?.role == .voter, reply)
     }

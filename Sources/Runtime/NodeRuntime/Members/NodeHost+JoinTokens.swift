@@ -25,34 +25,20 @@ struct Guest: Sendable {
 
 extension NodeHost {
   private static let guestsKey = "guests.2"
-  /// The key of the legacy format, in which all tokens are for learners.
-  private static let legacyGuestsKey = "guests"
   private static let guestsMax = 1_024
 
   /// Restores the outstanding join tokens.
   func restoreGuests() throws {
-    if let bytes = try main.storedValue(NodeHost.guestsKey) {
-      try restoreGuests(bytes, hasRoles: true)
-    } else if let bytes = try main.storedValue(NodeHost.legacyGuestsKey) {
-      try restoreGuests(bytes, hasRoles: false)
-    }
-  }
-
-  private func restoreGuests(_ bytes: [UInt8], hasRoles: Bool) throws {
+    guard let bytes = try main.storedValue(NodeHost.guestsKey) else { return }
     var cursor = WireCursor()
     let span = bytes.span.bytes
-    let count = try cursor.readCount(
-      span, limit: NodeHost.guestsMax, bytesEach: hasRoles ? 73 : 72)
+    let count = try cursor.readCount(span, limit: NodeHost.guestsMax, bytesEach: 73)
     for _ in 0..<count {
       let guest = NodeID(key: try cursor.readDigest(span))
       let expiry = try cursor.readUInt64(span)
       let key = try cursor.readDigest(span)
-      var role = MemberRole.learner
-      if hasRoles {
-        guard let stored = MemberRole(rawValue: try cursor.readUInt8(span)) else {
-          throw WireError.invalid("a join token for an unknown role")
-        }
-        role = stored
+      guard let role = MemberRole(rawValue: try cursor.readUInt8(span)) else {
+        throw WireError.invalid("a join token for an unknown role")
       }
       guests[guest] = Guest(
         expiresMilliseconds: expiry, role: role, node: key == .zero ? nil : NodeID(key: key))
@@ -80,12 +66,9 @@ extension NodeHost {
     return wallMilliseconds < guest.expiresMilliseconds
   }
 
-  /// The current epoch's validators, if the protocol version allows them in a join token.
+  /// The current epoch's validators, for a join token.
   var checkpoint: EpochCheckpoint? {
-    guard main.protocolVersion > ProtocolVersion.initial, let engine = main.machine.finality?.engine
-    else {
-      return nil
-    }
+    guard let engine = main.machine.finality?.engine else { return nil }
     return EpochCheckpoint(epoch: engine.epoch, validators: engine.validators)
   }
 
@@ -129,9 +112,7 @@ extension NodeHost {
   /// revoked. Without a quorum, only this node accepts it.
   private func share(_ token: JoinToken, role: MemberRole, completion: @escaping () -> Void) {
     let guest = NodeID(key: token.guestKey.publicKey)
-    guard commandVersion >= ChangeTerms.protocolVersion, isQuorumReachable,
-      guests[guest]?.node == nil
-    else { return completion() }
+    guard isQuorumReachable, guests[guest]?.node == nil else { return completion() }
     var terms = ChangeTerms(.add, id: guest, expiresMilliseconds: token.expiresMilliseconds)
     (terms.role, terms.isBehindNAT) = (role == .voter ? .voter : nil, true)
     request {

@@ -36,16 +36,16 @@ extension NodeHost {
     _ statuses: [(node: NodeID, status: ValidatorStatus)],
     reply: @escaping (String) -> Void
   ) throws(AdminCommandError) {
-    guard let engine = swarm.machine.finality?.engine else {
-      preconditionFailure("a node runs without finality")
-    }
+    guard let engine = swarm.machine.finality?.engine,
+      let version = swarm.machine.finality?.protocolVersion.current
+    else { preconditionFailure("a node runs without finality") }
     if let reason = engine.consentBlocker { throw AdminCommandError(reason) }
     let transition: ValidatorRotation
     do throws(ValidatorChange.Fault) {
       transition = try change.rotation(
         after: engine.validators, statuses,
         minimum: swarm === main || swarm.authority != nil ? ExecutionLimits.validatorsMin : 1,
-        under: swarm.machine.finality?.protocolVersion.current ?? ProtocolVersion.initial)
+        under: version)
     } catch {
       throw AdminCommandError(error.description)
     }

@@ -68,7 +68,7 @@ final class OperatorTrust {
     store(policy)
     let isLacking =
       examinedPolicy.map { $0.signer == policy.signer && $0.serial < policy.serial } ?? true
-    guard isLacking, !isProposing, node.commandVersion >= ChangeTerms.protocolVersion,
+    guard isLacking, !isProposing, node.acceptsCommands,
       node.fleet.main.catchUp.isCaughtUp
     else { return }
     isProposing = true

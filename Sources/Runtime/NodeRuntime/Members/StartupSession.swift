@@ -18,7 +18,7 @@ protocol StartupTask: AnyObject {
   /// Sends the requests that are due. Called every second, and for each new connection.
   func proceed()
   func receive(_ response: [UInt8], from member: PeerKey)
-  /// A member has cancelled the request, as one of an earlier release does.
+  /// A member has cancelled the request.
   func requestWasRejected(by member: PeerKey)
   /// A member has refused the node's key.
   func keyWasRefused(by member: PeerKey)

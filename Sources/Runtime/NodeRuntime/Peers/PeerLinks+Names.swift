@@ -8,18 +8,12 @@ internal import Records
 /// The configured names of peers. They are for display only, so each node asks once per connection
 /// and nothing is replicated.
 extension PeerLinks {
-  /// The protocol version that introduces the request.
-  private static let nameVersion: UInt16 = 7
-
-  /// Requests the names of the peers that have connected since the last call.
-  func requestNames() {
-    guard !unnamedPeers.isEmpty, node.main.protocolVersion >= PeerLinks.nameVersion else { return }
-    for member in unnamedPeers {
-      let frame = [RequestKind.name.rawValue]
-      guard let id = request(frame, ofMember: member, ifSilent: .wait) else { continue }
-      nameRequests[id] = member
+  /// Requests the name of a peer that has just connected.
+  func requestName(of member: NodeID) {
+    guard let id = request([RequestKind.name.rawValue], ofMember: member, ifSilent: .wait) else {
+      return
     }
-    unnamedPeers = []
+    nameRequests[id] = member
   }
 
   /// Handles a response, and returns false unless it is to a name request. An invalid name is

@@ -42,9 +42,7 @@ extension PeerLinks {
     }
     let member = peer(of: id.connection).map { peers[Int($0.value)].node }
     let body = Array(frame.dropFirst())
-    if kind == .join || kind == .enroll {
-      return node.admit(body, hasEnrollment: kind == .enroll, id)
-    }
+    if kind == .enroll { return node.admit(body, id) }
     if kind == .inquire { return respond(id, [ClusterFacts(of: node).rawValue]) }
     guard let member else {
       rejectRequest(id, "a non-member may only request to join")

@@ -31,8 +31,6 @@ final class PeerLinks: PeerNetwork {
   let savedPeers: SortedMap<NodeID, String>
   /// The names that other members have reported.
   var names: [NodeID: String]
-  /// Members that have not been asked for their name since they connected.
-  var unnamedPeers: Set<NodeID> = []
   var nameRequests: [RequestID: NodeID] = [:]
   /// The file of known peers as it was last written.
   var savedPeersFile: [UInt8] = []
@@ -243,21 +241,32 @@ final class PeerLinks: PeerNetwork {
     reject("rejected a frame", id, "a non-member may only request to join")
   }
 
-  /// Disconnects a peer that does not support the active protocol version. It keeps redialling, so
-  /// this node logs that once a minute; the peer logs it each time.
+  /// The reason why a peer below the floor is refused, and the remedy. The peer receives at most 77
+  /// bytes of it.
+  static let belowFloorAdvice =
+    "\(ProtocolVersion.latestRelease) refuses releases before \(ProtocolVersion.floorRelease): "
+    + "stop all nodes, install \(ProtocolVersion.latestRelease), start them"
+
+  /// Disconnects a peer that supports less than the floor or the active protocol version. It keeps
+  /// redialling, so this node logs that once a minute; the peer logs it each time.
   func drop(_ peer: PeerIndex, withVersion peerVersion: UInt16) {
     let index = Int(peer.value)
     guard let connection = peers[index].connection else { return }
-    let version = ProtocolVersion.firstRelease(supporting: node.core.control.protocolVersion)
+    let release = ProtocolVersion.requiredRelease(under: node.core.control.requiredVersion)
+    let reason =
+      peerVersion < ProtocolVersion.floor
+      ? Self.belowFloorAdvice : "this cluster requires swarmoracle \(release) or later"
     let now = moment.instant
     if peers[index].outdatedLoggedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
       peers[index].outdatedLoggedAt = now
       logger.log(
         .warning, "a peer's version is too old for this cluster",
-        ["peer": peers[index].node.key.hexadecimal, "rules": "\(peerVersion)", "needs": version])
+        [
+          "peer": peers[index].node.key.hexadecimal, "rules": "\(peerVersion)", "needs": release,
+          "reason": reason,
+        ])
     }
-    transport.disconnect(
-      connection, because: "this cluster requires swarmoracle \(version) or later")
+    transport.disconnect(connection, because: reason)
   }
 }
 
@@ -327,7 +336,6 @@ extension PeerLinks: QUICTransportDelegate {
     peers[Int(index.value)].connection = id
     peers[Int(index.value)].isPushBlocked = false
     peers[Int(index.value)].isConsensusBlocked = false
-    unnamedPeers.insert(member)
     if arePaused { transport.pauseBundles(id) }
     logger.log(.info, "connected", ["peer": member.key.short, "address": address.description])
     // Redial the address that worked, whatever the member has announced.
@@ -336,6 +344,7 @@ extension PeerLinks: QUICTransportDelegate {
     node.step(.connected(index, member))
     swarm.peerChanged(index, isConnected: true)
     for tenant in node.fleet.tenants { tenant.peers.peerChanged(index, isConnected: true) }
+    requestName(of: member)
     discoverMembers()
   }
 

@@ -44,9 +44,7 @@ final class GuestCredentials {
       entries[source]?[agent]?.usedAt = now
       return now < entry.reportedAt + Self.ageMax ? entry.state : nil
     }
-    guard entries[source, default: [:]].count < Self.agentsMax,
-      fleet.node.commandVersion >= CredentialState.protocolVersion
-    else { return nil }
+    guard entries[source, default: [:]].count < Self.agentsMax else { return nil }
     if entries.isEmpty { schedule() }
     entries[source, default: [:]][agent] = Entry(usedAt: now)
     request([agent], in: source)

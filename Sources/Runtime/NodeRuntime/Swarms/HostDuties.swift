@@ -58,6 +58,7 @@ final class HostDuties {
     {
       swarm.step(.finality(event))
     }
+    guard tenant.node.acceptsCommands else { return }
     if let replica = tenant.replica, !replica.hasConfirmed, !runningTasks.contains(.confirming) {
       if let start = record.drainingMilliseconds {
         drain(since: start, budget)
@@ -198,10 +199,8 @@ final class HostDuties {
     }
   }
 
-  /// Before the command is available, the host only withholds its confirmation.
   private func cancelTermination(_ reason: String) {
     cancellation = ("the last backup before termination failed: \(reason)", now + .seconds(30))
-    guard tenant.node.commandVersion >= SwarmCommand.recoveryVersion else { return }
     runningTasks.insert(.confirming)
     propose(.cancelTermination(version: record.version), ending: .confirming)
   }
@@ -240,7 +239,7 @@ final class HostDuties {
   }
 
   private func sync(_ service: AgentService) {
-    guard !record.peerings.isEmpty, tenant.hosted.catchUp.isCaughtUp,
+    guard !record.peerings.isEmpty, swarm.hasReachedFloor, tenant.hosted.catchUp.isCaughtUp,
       !tenant.fleet.controlState.queue.ready(for: record.number, [.sync], limit: 1).isEmpty,
       runningTasks.insert(.syncing).inserted
     else { return }

@@ -1,4 +1,3 @@
-internal import Operations
 internal import Crypto
 internal import HandlerKit
 internal import CoreKit
@@ -71,12 +70,6 @@ final class RequestForwarder {
         request.isHead ? "HEAD" : request.method.rawValue, request.target,
         fields + (hasChoice ? [RequestForwarder.preference] : []))
       let bytes = head.encoded + request.body
-      guard
-        bytes.count <= RequestForwarder.bytesMax
-          || fleet.node.commandVersion >= PanelPolicy.protocolVersion
-      else {
-        return reject(fleet.misdirection(for: swarm))
-      }
       upload(bytes[...], swarm.number, to: host, responder) { [self] failure in
         if failure == .readOnly, hasChoice {
           readOnlyUntil[host] = fleet.node.moment.instant + RequestForwarder.readOnlyExpiry

@@ -73,6 +73,9 @@ final class RestoreJob {
         guard case .answer = reply else {
           return finish(StartError("no Raft leader is reachable; recover from quorum loss first"))
         }
+        guard fleet.node.acceptsCommands else {
+          return finish(StartError("\(HealthCondition.upgrading.meaning); retry"))
+        }
         resume(restore)
       }
     }
@@ -121,9 +124,10 @@ final class RestoreJob {
   private func create(_ restore: SwarmRestore) {
     let operations =
       [.createSwarm(restore.plan)]
-      + restore.original.scopeOperations(for: 0, in: fleet.controlState, isCopy: isCopy)
-    let versions =
-      operations.map(\.requiredVersion) + (protects ? [SwarmCommand.recoveryVersion] : [])
+      + restore.original.scopeOperations(for: 0, isCopy: isCopy)
+    // Every host must be able to execute the restored state.
+    let backupVersion = UInt16(clamping: restore.original.state.settings.protocolVersion)
+    let versions = operations.map(\.requiredVersion) + [backupVersion]
     guard versions.allSatisfy({ $0 <= fleet.node.commandVersion }) else {
       return finish(StartError("this restore is available only after all nodes are upgraded"))
     }
@@ -147,7 +151,7 @@ final class RestoreJob {
 
   private func fillScope(_ restore: SwarmRestore, of number: SwarmNumber) {
     propose(
-      restore.original.scopeOperations(for: number, in: fleet.controlState, isCopy: isCopy)[...]
+      restore.original.scopeOperations(for: number, isCopy: isCopy)[...]
     ) { [self] refused in
       if refused == 0 { install(restore, as: number) } else { finish(Self.interruption) }
     }

@@ -60,7 +60,7 @@ extension SwarmFleet {
       }
     }
     ask(
-      node.commandVersion >= SwarmCommand.recoveryVersion ? reachableHosts(of: swarm)[...] : [],
+      reachableHosts(of: swarm)[...],
       failure: NodeHost.refusal(
         AdminCommandError(
           "no reachable host has backup.directory; run the command on one of its hosts")))

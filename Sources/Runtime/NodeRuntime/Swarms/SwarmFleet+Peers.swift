@@ -61,8 +61,7 @@ extension SwarmFleet: SwarmDirectory {
     var report = swarm(number)?.duties.report(withHistory: withHistory) ?? HostReport()
     if swarm(number) == nil { report.reasons = ["it has not opened the swarm yet"] }
     report.hasMasterKey = node.configuration.masterKey != nil
-    report.isReadOnly =
-      node.configuration.settings.isReadOnly && node.commandVersion >= HostReport.readOnlyVersion
+    report.isReadOnly = node.configuration.settings.isReadOnly
     return report
   }
 

@@ -8,6 +8,7 @@ internal import NodeCore
 internal import Platform
 internal import Primitives
 internal import QUICTransport
+internal import RaftCore
 internal import Reactor
 internal import Records
 internal import SwarmState
@@ -27,6 +28,11 @@ extension BackupScheduler {
   /// `backupRecipients` is encrypted to the new ones. Without a leader it uses the state as it is.
   func lookUpCluster(_ completion: @escaping (Result<BackupCluster, BackupUnavailable>) -> Void) {
     readSettings(.linearizable) { [self] settings in
+      // A node that has joined, or has lost its Raft log, knows no setting until it has a leader.
+      let awaitsLog = node.withMachine {
+        $0.control.member.incarnation != 0 && $0.control.appliedTerm == 0
+      }
+      guard !awaitsLog else { return completion(.failure(.recipientsUnknown)) }
       var cluster = node.withMachine {
         BackupCluster(
           $0.control.state, term: $0.control.appliedTerm,
@@ -34,16 +40,6 @@ extension BackupScheduler {
       }
       cluster.isCurrent = settings != nil
       cluster.swarm = node.swarmRecord
-      guard swarm.protocolVersion >= BackupRequest.protocolVersion else {
-        let finalVersion = swarm.machine.finality?.protocolVersion.current ?? 0
-        if !cluster.isCurrent, finalVersion >= BackupRequest.protocolVersion {
-          return completion(.failure(.recipientsUnknown))
-        }
-        cluster.isolationReason =
-          "fetching from other nodes requires all of them to run version "
-          + ProtocolVersion.firstRelease(supporting: BackupRequest.protocolVersion)
-        return completion(.success(cluster))
-      }
       let handle = swarm.loop.handle
       let host = LoopBound(self)
       let isStopping = isStopping

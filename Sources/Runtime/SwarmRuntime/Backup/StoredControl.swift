@@ -39,7 +39,8 @@ package enum StoredControl {
       return nil
     }
     let initialMembers = configuration.genesis.voters.map(\.node)
-    var state = ControlState(founders: initialMembers)
+    var state = ControlState(
+      founders: initialMembers, protocolVersion: configuration.genesis.controlProtocolVersion)
     if let snapshot = recovery.snapshot {
       state = try ControlState(
         snapshot: snapshot.bytes, through: snapshot.metadata.index, founders: initialMembers)

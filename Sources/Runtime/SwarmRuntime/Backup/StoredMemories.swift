@@ -24,7 +24,7 @@ final class StoredMemories: MemorySource {
   private let isCancelled: () -> Bool
   private let reader: Reader
   private let facts: FactReader
-  /// A stopped node of an older release lacks their table.
+  /// The files of a stopped node may not have been migrated, and then lack their table.
   private let hasTombstones: Bool
   private var stores: [String: MemoryStore] = [:]
 

@@ -145,7 +145,7 @@ enum FinalityStart {
   static func makeExecutionState(
     _ chain: ChainID, _ genesisValidators: ValidatorSet, _ opening: LedgerOpening,
     base: GenesisBase? = nil,
-    protocolVersion: UInt16 = ProtocolVersion.initial,
+    protocolVersion: UInt16 = ProtocolVersion.latest,
     envelopes: EnvelopeVerifier? = nil, lanes: Reader, snapshots: SnapshotService? = nil
   ) throws -> ExecutionState {
     let (database, ledger) = try opening.finish()

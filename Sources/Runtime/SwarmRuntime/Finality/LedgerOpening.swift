@@ -139,7 +139,7 @@ struct LedgerOpening {
       return nil
     }
     let expected = LedgerReads.expectedRowCount(restorer.rowCount, at: view.executed.height)
-    // Format version 9 has no such count.
+    // A migrated ledger has no such count yet.
     if let stored = try reads.value(expected.name), stored != expected.bytes { return nil }
     // An unreadable file counts as a mismatch.
     guard let matches = try? restorer.matchesTree(), matches else { return nil }

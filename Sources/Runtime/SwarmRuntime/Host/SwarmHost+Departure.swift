@@ -47,13 +47,11 @@ extension SwarmHost {
     }
     if moment.instant >= fence.end { fence = WriteFence() }
     fence.end = moment.instant + WriteFence.lifetime
-    if protocolVersion >= ChangeTerms.protocolVersion {
-      guard !fence.isQueryingEscrows, let answers = machine.hiddenAnswers else { return false }
-      let unconfirmed = HiddenAnswerBatch(answers.filter { !fence.recoverable.contains($0) })
-      guard unconfirmed.answers.isEmpty else {
-        queryEscrows(of: unconfirmed)
-        return false
-      }
+    guard !fence.isQueryingEscrows, let answers = machine.hiddenAnswers else { return false }
+    let unconfirmed = HiddenAnswerBatch(answers.filter { !fence.recoverable.contains($0) })
+    guard unconfirmed.answers.isEmpty else {
+      queryEscrows(of: unconfirmed)
+      return false
     }
     let peers = members.filter { $0.isReachable && !$0.isEdge }.map(\.node)
     guard let head = machine.ownHead(replicatedToAnyOf: peers) else { return false }

@@ -1,5 +1,7 @@
+internal import CoreKit
 internal import NodeCore
 internal import Operations
+internal import Primitives
 internal import Records
 internal import ServiceKit
 
@@ -10,7 +12,13 @@ extension SwarmHost {
   /// Escrows the recovered answers with the other validators, so that they count even if this node
   /// is down when their questions close. Completes with whether all escrows are final.
   package func escrowRecoveredAnswers(completion: @escaping (Bool) -> Void) {
-    escrow(machine.recoveredAnswers[...], completion: completion)
+    // A restored swarm begins at the protocol version of its backup.
+    wait(for: .level, until: moment.instant + .seconds(30)) { [unowned self] in
+      hasReachedFloor ? true : nil
+    } completion: { [weak self] isWritable in
+      guard let self, isWritable != nil else { return completion(false) }
+      escrow(machine.recoveredAnswers[...], completion: completion)
+    }
   }
 
   private func escrow(

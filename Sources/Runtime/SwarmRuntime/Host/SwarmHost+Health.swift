@@ -26,6 +26,12 @@ extension SwarmHost {
     if let reason = backup?.overdueReason { findings.append((.backupLate, reason)) }
     if let reason = backup?.incompleteReason { findings.append((.backupIncomplete, reason)) }
     guard isMember else { return findings }
+    if !hasReachedFloor {
+      let reason =
+        "protocol version \(protocolVersion) is active here, and writes need version "
+        + "\(ProtocolVersion.floor) or later"
+      findings.append((.upgrading, reason))
+    }
     let missing = lag.lanes.check(at: now) {
       withMachine { $0.gossip.frontierAhead }
     } remaining: { target in
@@ -73,6 +79,8 @@ extension SwarmHost {
         (.stopping, "the node is stopping")
       } else if !isOpen {
         (.repairing, "\(HealthCondition.repairing.meaning)")
+      } else if !hasReachedFloor {
+        (.upgrading, "\(HealthCondition.upgrading.meaning)")
       } else if withMachine({ $0.isAwaitingClock }) {
         (.clockAwaited, "new writes are waiting for the clock to catch up")
       } else if areWritesFull {

@@ -27,6 +27,8 @@ extension SwarmHost {
   // MARK: The control plane
 
   package var protocolVersion: UInt16 { withMachine { $0.protocolVersion } }
+  /// Whether the swarm accepts writes other than the announcement of a member.
+  package var hasReachedFloor: Bool { withMachine { $0.isServing } }
   package var swarmID: SwarmID? { setup.isMain ? nil : setup.id }
 
   package func admits(_ agent: AgentID, of source: SwarmNumber, issuer: NodeID) -> Bool {

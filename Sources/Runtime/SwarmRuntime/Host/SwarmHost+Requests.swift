@@ -137,7 +137,7 @@ extension SwarmHost {
       let isComplete = isRemoval ? prepareForRemoval() : memories.isHandedOver
       links.respond(id, [isComplete ? 1 : 0])
     case .keep, .fetch: memories.serve(kind == .keep ? .keep : .fetch, body, id, of: member)
-    case .join, .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm,
+    case .name, .scoped, .forward, .content, .usage, .credentials, .protection, .backUpSwarm,
       .enroll, .inquire:
       throw .unknownTag(kind.rawValue)
     }

@@ -94,11 +94,9 @@ extension SwarmHost {
 
   package func covers(_ position: SwarmPosition) -> Bool {
     for entry in position.lanes where !isDurable(entry.lane, to: entry.number) { return false }
-    // A node without a ledger serves no final reads, and an edge without the Raft log serves no
-    // control state locally.
+    // A node without a ledger serves no final reads.
     return (finality.executed.height >= position.height || !withMachine { $0.hasFinality })
-      && (node.controlRevision >= position.revision
-        || node.withMachine { $0.control.isEdgeWithoutLog })
+      && node.controlRevision >= position.revision
   }
 
   /// Whether at least one lane has this ID prefix, and all that do are durable through `number`.

@@ -12,8 +12,6 @@ internal import Wire
 /// A question to a replica that it answers without writing: whether it accepts texts of a space,
 /// and has certain keys and texts.
 struct ReplicaProbe: Sendable {
-  static let protocolVersion: UInt16 = 8
-
   let space: SpaceID
   var publicKeys: [Digest] = []
   var texts: [MemoryID] = []
@@ -86,8 +84,6 @@ extension MemoryReplicator {
       $0.replicas(of: space)
     } completion: { [weak self] result in
       guard let self, case .success(let replicas) = result else { return completion(false) }
-      // Earlier versions write a card only after its text has reached the level.
-      guard swarm.protocolVersion >= ReplicaProbe.protocolVersion else { return completion(true) }
       probe(
         ReplicaProbe(space: space, texts: texts), replicas, count: replicas.count / 2 + 1,
         until: deadline, completion: completion)

@@ -84,7 +84,7 @@ extension MemoryReplicator {
     }
     return ReplicaView(
       members: members, ownLane: swarm.withMachine { $0.gossip.ownLane },
-      labels: swarm.configuration.settings.labels, protocolVersion: swarm.protocolVersion,
+      labels: swarm.configuration.settings.labels,
       isCaughtUp: node.catchUp.isCaughtUp, completeAsOf: node.catchUp.completeAsOf)
   }
 
@@ -279,25 +279,16 @@ extension MemoryReplicator {
     of member: NodeID, isRemoval: Bool, until deadline: Instant,
     completion: @escaping (HandoverState) -> Void
   ) {
-    let canQuery = swarm.protocolVersion >= SpaceKey.protocolVersion
-    let isEdge = node.withMachine { $0.control.desiredRole(of: member) } == .edge
     withEngine { engine in
-      (
-        hasSpaces: engine.directory.count > 0,
-        isSole: !canQuery && !isEdge && engine.replication.isSoleReplica(member)
-      )
+      engine.directory.count > 0
     } completion: { [weak self] result in
       guard let self else { return }
       if isDown(member) { return completion(.complete) }
-      guard case .success(let placement) = result else { return completion(.unknown) }
-      let needsFence =
-        isRemoval && swarm.protocolVersion >= ChangeTerms.protocolVersion
-        && swarm.links.isReachable(member)
-      guard placement.hasSpaces || needsFence, canQuery || placement.isSole else {
-        return completion(.complete)
-      }
-      guard swarm.links.isReachable(member) else { return completion(.unknown) }
-      guard canQuery else { return completion(.unsupported) }
+      guard case .success(let hasSpaces) = result else { return completion(.unknown) }
+      let isReachable = swarm.links.isReachable(member)
+      let needsFence = isRemoval && isReachable
+      guard hasSpaces || needsFence else { return completion(.complete) }
+      guard isReachable else { return completion(.unknown) }
       if member == swarm.configuration.node {
         let isComplete = isRemoval ? swarm.prepareForRemoval() : isHandedOver
         return completion(isComplete ? .complete : .pending)

@@ -67,8 +67,7 @@ private struct StagedWrite<Value: Sendable>: Sendable {
     (value, batch) = staged
     guard let space = batch.texts.first?.space, batch.byteCount <= Self.bytesMax else { return }
     isSelfContained = !batch.needsConfirmation(isQuorum: isQuorum)
-    guard !isSelfContained, engine.store.syncNanoseconds >= Self.slowSyncNanoseconds,
-      engine.replication.view.protocolVersion >= ReplicaProbe.protocolVersion
+    guard !isSelfContained, engine.store.syncNanoseconds >= Self.slowSyncNanoseconds
     else { return }
     var probe = ReplicaProbe(space: space)
     if batch.secrets.isEmpty {

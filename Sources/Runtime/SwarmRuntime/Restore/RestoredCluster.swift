@@ -58,7 +58,8 @@ package struct RestoredCluster {
   ) throws -> ControlWrite {
     try ControlSuccession.step(
       for: cluster.voters.map(\.node), after: control?.snapshotBytes,
-      webhookCursor: isCopy ? Webhook.pausedCursor : Webhook.originCursor
+      webhookCursor: isCopy ? Webhook.pausedCursor : Webhook.originCursor,
+      protocolVersion: cluster.controlProtocolVersion
     ) { try $0.add(swarms.map { ($0.plan, $0.original) }, isCopy: isCopy) }
   }
 }

@@ -27,7 +27,7 @@ package struct Survivors {
       ($0.term, $0.state.appliedIndex) > ($1.term, $1.state.appliedIndex)
     }
     guard let swarm = genesis.swarm else { return logs.first?.state.archived(for: nil) }
-    // Releases before 0.9 wrote no copy.
+    // A directory may have no copy, and then the logs decide.
     let saved = copies.compactMap { try? StoredControl.copy(in: $0.directory) }
     let logged = logs.compactMap { $0.state.lastState(of: swarm) }.prefix(1)
     return (logged + saved).filter { $0.swarm(swarm) != nil }.max { $0.revision < $1.revision }

@@ -59,14 +59,15 @@ package struct SwarmRestore: Sendable {
     of old: SwarmGenesis, in cluster: ClusterID, _ name: String, _ hosts: [NodeID],
     _ admin: AgentID?
   ) throws -> SwarmGenesis {
+    // The version comes from the backup alone, so that every party derives the same document. The
+    // chain continues under the version of its restored state, and rises from there.
     var genesis = SwarmGenesis(
       cluster: cluster, name: name,
       nonce: Identifier(high: old.nonce.high, low: Entropy.digest().words.0),
-      validators: hosts, followsHosts: old.followsHosts)
+      protocolVersion: old.protocolVersion, validators: hosts, followsHosts: old.followsHosts)
     guard old.isSigned || admin != nil else { return genesis }
     guard old.isSigned else { throw StartError("\(old.name) is not signed; omit --admin") }
     genesis.nonce = admin.map(SwarmGenesis.nonce) ?? old.nonce
-    genesis.protocolVersion = old.protocolVersion
     // A sole validator could certify another history forever.
     guard genesis.nonce != old.nonce, genesis.isValid else {
       throw StartError(

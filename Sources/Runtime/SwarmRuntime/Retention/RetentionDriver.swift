@@ -134,11 +134,9 @@ final class RetentionDriver {
     timer = swarm.loop.schedule(at: swarm.loop.now() + delay) { [weak swarm] in
       BackgroundJob.expiry.hold { swarm?.retention.tick() }
     }
-    // A lost ledger is at the first protocol version.
+    // A lost ledger begins at the version of the genesis, which may be below the floor.
     if swarm.isRunning { rejoinIfBlocksArePruned() }
-    guard swarm.isRunning, swarm.protocolVersion >= RetentionOperation.protocolVersion else {
-      return
-    }
+    guard swarm.isRunning, swarm.hasReachedFloor else { return }
     updateLiveTables()
     updateSafeguard()
     pruneBlocks()
@@ -154,9 +152,7 @@ final class RetentionDriver {
     guard seconds > 0 || vote > 0, !proposals.isInFlight else { return }
     // A node that is catching up may have an outdated setting.
     guard isActiveValidator, let validators else { return }
-    let coversAll =
-      seconds > 0 && swarm.settings.isOn(.retentionScope)
-      && swarm.protocolVersion >= RetentionOperation.purgeVersion
+    let coversAll = seconds > 0 && swarm.settings.isOn(.retentionScope)
     let voteCoversAll = finalState.purgeVotes[localNode] != nil
     guard vote == seconds, voteCoversAll == coversAll else {
       return propose([.vote(seconds: seconds, coversAll: coversAll)])

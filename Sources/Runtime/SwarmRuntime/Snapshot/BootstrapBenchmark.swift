@@ -97,7 +97,7 @@ package struct BootstrapBenchmark {
     var handovers = HandoverHistory()
     try handovers.update(from: reads)
     let height = snapshot.height
-    guard let proof = try SnapshotProof(height: height, in: reads, handovers, .epochs) else {
+    guard let proof = try SnapshotProof(height: height, in: reads, handovers) else {
       throw SnapshotError("height \(height) is not certified")
     }
     try SnapshotExport.write(snapshot, proof, to: "\(directory)/snapshot", texts: nil)

@@ -30,15 +30,11 @@ struct SnapshotProof: Sendable {
   let links: [BlockHeader]
   let certificate: Certificate
   let epochs: [SnapshotManifest.EpochLink]
-  let form: HandoverLinks
   /// The number of recent epochs whose validators a node that starts from the snapshot must know.
   private static let latestEpochs: UInt64 = 3
 
-  /// Reads the proof of the state after `height`, with the handovers that `form` selects; `nil`
-  /// until that state is certified.
-  init?(
-    height: UInt64, in reads: LedgerReads, _ history: HandoverHistory, _ form: HandoverLinks
-  ) throws {
+  /// Reads the proof of the state after `height`; `nil` until that state is certified.
+  init?(height: UInt64, in reads: LedgerReads, _ history: HandoverHistory) throws {
     guard let block = try reads.block(at: height) else { return nil }
     var links: [BlockHeader] = []
     var certificate: Certificate?
@@ -51,7 +47,7 @@ struct SnapshotProof: Sendable {
     }
     guard isCertified, let certificate, let last = links.last else { return nil }
     var epochs: [SnapshotManifest.EpochLink] = []
-    for number in SnapshotProof.epochs(through: last.epoch, history, form) {
+    for number in SnapshotProof.epochs(through: last.epoch, history) {
       guard let epoch = try reads.epoch(number), let handover = epoch.handover,
         let boundary = try reads.boundary(before: epoch)
       else { return nil }
@@ -62,16 +58,12 @@ struct SnapshotProof: Sendable {
     self.links = links
     self.certificate = certificate
     self.epochs = epochs
-    self.form = form
   }
 
   /// Returns the epochs whose handovers the proof includes.
-  private static func epochs(
-    through last: UInt64, _ history: HandoverHistory, _ form: HandoverLinks
-  ) -> [UInt64] {
+  private static func epochs(through last: UInt64, _ history: HandoverHistory) -> [UInt64] {
     let second = LedgerTrust.firstEpoch + 1
     guard last >= second else { return [] }
-    guard form == .changes else { return Array(second...last) }
     let latest = max(second, last - min(last, latestEpochs - 1))
     let changedEpochs = history.changes.map { $0.certificate.statement.epoch + 1 }
     return changedEpochs.filter { $0 < latest } + Array(latest...last)
@@ -156,7 +148,7 @@ enum SnapshotExport {
     }
     let manifest = SnapshotManifest(
       block: proof.block, lanesRoot: source.view.executed.lanesRoot, links: proof.links,
-      certificate: proof.certificate, epochs: proof.epochs, form: proof.form, parts: parts)
+      certificate: proof.certificate, epochs: proof.epochs, form: .changes, parts: parts)
     guard manifest.rowsRoot == source.tree.root, manifest.height == source.height,
       base != nil || layer.rowCount == source.rowCount
     else { throw mismatch }

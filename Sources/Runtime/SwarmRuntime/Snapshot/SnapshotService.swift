@@ -170,8 +170,7 @@ final class SnapshotService: Sendable {
           candidates.sources.append(.init(view, ledger))
         }
       }
-      let form: HandoverLinks = ledger.activeVersions > ProtocolVersion.initial ? .changes : .epochs
-      try write(reads, handovers, form, &candidates)
+      try write(reads, handovers, &candidates)
     } catch {
       candidates = Candidates()
       state.withLock { $0.statistics.recordFailure(error) }
@@ -251,12 +250,11 @@ final class SnapshotService: Sendable {
 
   /// Starts writing the chosen state once a header above it has its own finalization certificate.
   private func write(
-    _ reads: LedgerReads, _ handovers: HandoverHistory, _ form: HandoverLinks,
-    _ candidates: inout Candidates
+    _ reads: LedgerReads, _ handovers: HandoverHistory, _ candidates: inout Candidates
   ) throws {
     guard let source = candidates.certifiedSource else { return }
     let height = source.height
-    guard let proof = try SnapshotProof(height: height, in: reads, handovers, form) else {
+    guard let proof = try SnapshotProof(height: height, in: reads, handovers) else {
       let tip = try reads.tip()?.height ?? height
       if tip > height + UInt64(SnapshotLimits.linksMax) {
         candidates.certifiedSource = nil

@@ -7,7 +7,7 @@ internal import Records
 internal import ServiceKit
 internal import SwarmState
 
-/// Earlier protocol versions did not list a `DisplacedAsk`. Once per start, a validator searches
+/// Protocol versions before 9 did not list a `DisplacedAsk`. Once per start, a validator searches
 /// the refusals of that time, whose number is fixed, and proposes the missing entries.
 extension RetentionDriver {
   enum EarlyAskSearch {
@@ -17,8 +17,7 @@ extension RetentionDriver {
   }
 
   func searchEarlyAsks() {
-    guard case .due(let position) = earlyAsks,
-      swarm.protocolVersion >= DisplacedAsk.protocolVersion, isActiveValidator,
+    guard case .due(let position) = earlyAsks, isActiveValidator,
       let versions = swarm.withMachine({ $0.finality?.protocolVersion }),
       let ledger = swarm.stores?.reader
     else { return }
