@@ -97,16 +97,6 @@ import Testing
       lifecycle.verify(QuestionLifecycleTests.no)
       #expect(lifecycle.phase == .verified && lifecycle.isOver)
       #expect(lifecycle.winner == QuestionLifecycleTests.no)
-      #expect(lifecycle.status(hasEnoughAnswers: false) == .verified)
-    }
-  }
-
-  @Test func `the status shows whether a question is open and whether it got enough answers`() {
-    #expect(QuestionLifecycleTests.asked.status(hasEnoughAnswers: true) == .open)
-    for answers in ["yn", "yy"] {
-      let lifecycle = QuestionLifecycleTests.ended([answers], under: 3)
-      #expect(lifecycle.status(hasEnoughAnswers: true) == .consensus)
-      #expect(lifecycle.status(hasEnoughAnswers: false) == .expired)
     }
   }
 

@@ -69,7 +69,7 @@ import Testing
 
   private func run(_ bounds: ControlBounds, seed: UInt64, commands: Int) throws {
     var generator = CommandGenerator(seed: seed)
-    var state = ControlState(bounds: bounds)
+    var state = ControlState(bounds: bounds, protocolVersion: 1)
     var reference = ReferenceState(bounds: bounds)
     // A replica that never starts from a snapshot.
     var replica = state
@@ -125,7 +125,7 @@ import Testing
     var noticeKinds: Set<String> = []
     for seed in 0..<16 as Range<UInt64> {
       var generator = CommandGenerator(seed: seed)
-      var state = ControlState(bounds: EquivalenceTests.small)
+      var state = ControlState(bounds: EquivalenceTests.small, protocolVersion: 1)
       for index in 1...500 as ClosedRange<UInt64> {
         var notices: [ControlNotice] = []
         let command = generator.next(index: index)

@@ -9,7 +9,7 @@ struct GroupInvitationTests {
   private static let operatorKey = 0
   private static let groupKey = 1
   private var state = ControlState(
-    founders: [GroupInvitationTests.node(9)], protocolVersion: ChangeTerms.groupVersion)
+    founders: [GroupInvitationTests.node(9)], protocolVersion: FirstVersion.groups)
 
   private static func key(_ number: Int) -> SigningKey {
     SigningKey(seed: Digest(words: UInt64(number), 2, 2, 2))

@@ -7,7 +7,7 @@ import Wire
 
 struct MemberChangeTests {
   private let keys = (0..<4).map { SigningKey(seed: Digest(words: $0, 1, 1, 1)) }
-  private var state = ControlState(protocolVersion: ChangeTerms.protocolVersion)
+  private var state = ControlState(protocolVersion: FirstVersion.memberChanges)
 
   private func node(_ index: Int) -> NodeID { NodeID(key: keys[index].publicKey) }
 
@@ -78,7 +78,10 @@ struct MemberChangeTests {
   @Test mutating func `only a newer policy from the trusted key replaces a node's`() throws {
     try apply(.setPolicy(policy(2, by: 0)))
     try apply(.setPolicy(policy(1, by: 0)), refusal: .stalePolicy)
-    #expect(state.successor(founders: [], indexGap: 1, webhookCursor: "0").settings.isOn(.reads))
+    #expect(
+      state.successor(
+        founders: [], indexGap: 1, webhookCursor: "0", protocolVersion: ProtocolVersion.floor
+      ).settings.isOn(.reads))
     for pin in [keys[0].publicKey, nil] {
       let verdicts = [policy(1, by: 0), policy(3, by: 0), policy(3, by: 1)].map {
         $0.supersedes(policy(2, by: 0), pinnedKey: pin)

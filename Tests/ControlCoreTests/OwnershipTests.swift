@@ -17,7 +17,7 @@ struct OwnershipTests {
 
   @Test func `owners, settings and suspensions survive a snapshot and a restore`() throws {
     let key = try #require(ControlName("a"))
-    var state = ControlState(protocolVersion: ControlOperation.accessVersion)
+    var state = ControlState(protocolVersion: FirstVersion.accessControl)
     apply(.asAgent(Self.ada, .put(key: key, value: [1])), to: &state)
     apply(.asAgent(Self.ada, .grantLease(ttlMilliseconds: 1_000)), to: &state)
     let lease = try #require(LeaseID(state.revision))
@@ -27,7 +27,11 @@ struct OwnershipTests {
     var restored = try ControlState(snapshot: state.snapshotBytes, through: state.appliedIndex)
     #expect(restored.digest == state.digest && restored.brokenInvariant == nil)
     #expect(apply(.asAgent(Self.bob, .revokeLease(lease)), to: &restored) == .refused(.notOwner))
-    for var next in [restored, state.successor(founders: [], indexGap: 9, webhookCursor: "h0")] {
+    for var next in [
+      restored,
+      state.successor(
+        founders: [], indexGap: 9, webhookCursor: "h0", protocolVersion: ProtocolVersion.floor),
+    ] {
       #expect(apply(.asAgent(Self.bob, .delete(key: key)), to: &next) == .refused(.notOwner))
       #expect(apply(.asAgent(Self.ada, .delete(key: key)), to: &next) == .refused(.suspended))
       apply(.setSuspension(Self.ada, isSuspended: false), to: &next)

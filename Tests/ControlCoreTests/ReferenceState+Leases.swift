@@ -168,7 +168,7 @@ extension ReferenceState {
     if !isAllowed { return .refused(.settingOutOfRange) }
     if settings[setting] ?? ReferenceState.defaultValue(of: setting) == value { return .unchanged }
     let isNewCluster = setting == .rules && settings[.rules] == nil
-    if isNewCluster && value >= 9 { settings[.matching] = 1 }
+    if isNewCluster && value == 9 { settings[.matching] = 1 }
     settings[setting] = value
     revision += 1
     return .settingChanged

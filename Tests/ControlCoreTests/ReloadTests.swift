@@ -9,9 +9,9 @@ import Wire
 struct ReloadTests {
   private static let homes: [ReloadTrial.Home] =
     (ProtocolVersion.initial...ProtocolVersion.latest).map { .init(.main, version: $0) }
-    + (SwarmGenesis.minimumVersion...ProtocolVersion.latest).flatMap { version in
-      let created = (SwarmGenesis.minimumVersion...version).map(ReloadTrial.Kind.created)
-      let signed: [ReloadTrial.Kind] = version >= SwarmGenesis.signedVersion ? [.signed] : []
+    + (FirstVersion.swarms...ProtocolVersion.latest).flatMap { version in
+      let created = (FirstVersion.swarms...version).map(ReloadTrial.Kind.created)
+      let signed: [ReloadTrial.Kind] = version >= FirstVersion.signedSwarms ? [.signed] : []
       return (created + signed + [.restored]).map { ReloadTrial.Home($0, version: version) }
     }
 

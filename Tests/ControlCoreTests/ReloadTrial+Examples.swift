@@ -8,7 +8,7 @@ import Testing
 extension ReloadTrial {
   /// Gives every setting its extreme values, and leaves none at its default.
   mutating func takeSettings() throws {
-    for setting in ControlSetting.clientVisible {
+    for setting in ControlSetting.allCases where setting != .rules {
       let bounds = [setting.range.lowerBound, setting.range.upperBound]
       for value in bounds.sorted(by: { first, _ in first == setting.defaultValue }) {
         try take(.setSetting(setting, value: value))
@@ -80,7 +80,7 @@ extension ReloadTrial {
     let cluster = ClusterID(digest: .zero)
     let policy = AccessPolicy(of: cluster, serial: 1, tokenDigest: .zero, isClosed: true, by: key)
     try take(.member(.setPolicy(policy)))
-    guard state.settings.protocolVersion >= ChangeTerms.groupVersion else { return }
+    guard state.settings.protocolVersion >= FirstVersion.groups else { return }
     let groupKey = SigningKey(seed: Digest(words: 1, 1, 1, 1))
     var group = ChangeTerms(.group, id: NodeID(key: groupKey.publicKey), expiresMilliseconds: 100)
     group.name = "group"

@@ -33,10 +33,10 @@ struct ReloadTrial {
     let suspended: [AgentID]
     let webhooks: [WebhookSpec]
 
-    init(_ state: ControlState, settings names: [ControlSetting], canPause: Bool = true) {
+    init(_ state: ControlState, settings names: [ControlSetting]) {
       settings = names.filter { $0 != .retentionSeconds }.map { state.settings[$0] }
       suspended = state.suspendedAgents
-      webhooks = state.webhooks.filter { canPause || $0.isOpen }.map(\.spec)
+      webhooks = state.webhooks.map(\.spec)
       guard case .entries(let entries, _) = state.evaluate(.list(prefix: [])).content else {
         preconditionFailure("a list has entries")
       }
@@ -58,10 +58,10 @@ struct ReloadTrial {
     var first = home.version
     if case .created(let version) = home.kind { first = version }
     state = ControlState(founders: [node(1), node(2)], protocolVersion: first)
-    guard first >= SwarmGenesis.minimumVersion else { return }
+    guard first >= FirstVersion.swarms else { return }
     var genesis = Self.genesis("subject", version: first)
     if home.kind == .signed {
-      genesis.protocolVersion = SwarmGenesis.signedVersion
+      genesis.protocolVersion = FirstVersion.signedSwarms
       genesis.nonce = SwarmGenesis.nonce(admin: AgentID(high: 1, low: 1))
       genesis.followsHosts = false
     }
@@ -81,7 +81,7 @@ struct ReloadTrial {
   /// A restored swarm has the oldest genesis that can express it.
   private static func successor(of old: SwarmGenesis) -> SwarmGenesis {
     var genesis = old
-    if !old.isSigned { genesis.protocolVersion = SwarmGenesis.minimumVersion }
+    if !old.isSigned { genesis.protocolVersion = FirstVersion.swarms }
     genesis.validators = (21...24).map(node)
     genesis.base = GenesisBase(chain: old.chain, height: 1, root: .zero)
     return genesis
@@ -160,7 +160,9 @@ struct ReloadTrial {
   private func restoreCluster() throws {
     let swarms = state.swarms.filter { !$0.genesis.isSigned }
     var next = try reloaded(state.archived(for: nil))
-      .successor(founders: [node(1), node(2)], indexGap: 1_000, webhookCursor: "0")
+      .successor(
+        founders: [node(1), node(2)], indexGap: 1_000, webhookCursor: "0",
+        protocolVersion: ProtocolVersion.floor)
     try next.add(swarms.map(backup), isCopy: false)
     let started = try reloaded(next)
     let names = ControlSetting.clientVisible.filter { $0 != .swarmsMax }
@@ -174,10 +176,12 @@ struct ReloadTrial {
     guard let swarm = state.swarm(subject) else { return }
     let (plan, original) = try backup(of: swarm)
     var next = state
+    // A cluster restores a swarm only once it serves.
+    _ = next.bootstrap(.setSetting(.rules, value: UInt64(max(home.version, ProtocolVersion.floor))))
     _ = next.bootstrap(.swarm(subject, .terminate(isForced: true, at: 1)))
     _ = next.bootstrap(.setSetting(.swarmsMax, value: ControlSetting.swarmsMax.range.upperBound))
     _ = next.bootstrap(.createSwarm(plan))
-    for operation in original.scopeOperations(for: next.revision, in: next, isCopy: false) {
+    for operation in original.scopeOperations(for: next.revision, isCopy: false) {
       _ = next.bootstrap(operation)
     }
     try expectContent(of: swarm, in: reloaded(next))
@@ -186,9 +190,7 @@ struct ReloadTrial {
   private func expectContent(of swarm: SwarmRecord, in next: ControlState) throws {
     let restored = try #require(next.swarm(named: swarm.name))
     #expect(restored.settings == swarm.settings)
-    // Before webhooks could be paused, one that has ended is left out rather than started again.
-    let original = Content(
-      state.scope(swarm.number), settings: ControlSetting.perSwarm, canPause: next.supportsRecovery)
+    let original = Content(state.scope(swarm.number), settings: ControlSetting.perSwarm)
     #expect(Content(next.scope(restored.number), settings: ControlSetting.perSwarm) == original)
   }
 }

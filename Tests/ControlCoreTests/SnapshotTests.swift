@@ -198,7 +198,8 @@ import Wire
     var bytes = harness.state.snapshotBytes
     let restored = try ControlState(snapshot: bytes, through: .max)
     #expect(restored.settings.backupRecipients == keys)
-    let next = restored.successor(founders: [], indexGap: 1, webhookCursor: "")
+    let next = restored.successor(
+      founders: [], indexGap: 1, webhookCursor: "", protocolVersion: ProtocolVersion.floor)
     #expect(next.settings.backupRecipients == keys)
     // The protocol version, then the tag and the count of the recipients.
     #expect(Array(bytes[11...14]) == [3, 7, 5, 2])

@@ -48,6 +48,15 @@ struct StateHarness {
   }
 }
 
+/// The protocol versions that introduced parts of the control state.
+enum FirstVersion {
+  static let swarms: UInt16 = 7
+  static let accessControl: UInt16 = 7
+  static let signedSwarms: UInt16 = 8
+  static let memberChanges: UInt16 = 8
+  static let groups: UInt16 = 9
+}
+
 /// Parses a name that must be valid.
 func name(_ text: String) throws -> ControlName { try #require(ControlName(text)) }
 

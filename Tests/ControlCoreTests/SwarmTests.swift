@@ -10,7 +10,7 @@ extension StateHarness {
   ) -> SwarmNumber {
     let genesis = SwarmGenesis(
       cluster: ClusterID(digest: .zero), name: name, nonce: Identifier(high: index, low: 0),
-      validators: hosts.map(node))
+      protocolVersion: FirstVersion.swarms, validators: hosts.map(node))
     apply(
       .createSwarm(SwarmPlan(genesis, SwarmSettings(environment), adminDigest: node(index).key)))
     return state.swarm(named: name)?.number ?? 0
