@@ -15,6 +15,7 @@ import Testing
     #expect(tree.file("Package.swift")?.code.isEmpty == false)
     #expect(tree.files.contains { $0.isMarkdown })
     #expect(tree.files.contains { $0.isC })
+    #expect(tree.scripts.contains { $0.path.hasSuffix(".py") })
   }
 
   @Test func `can be scanned`() { expectNoneInFiles(LayoutRules.scannable) }
@@ -50,6 +51,11 @@ import Testing
   }
 
   @Test func `has no SQL in its services`() { expectNoneInFiles(BoundaryRules.queries) }
+
+  @Test func `names earlier versions in Earlier and Migrations only`() throws {
+    let rules = try #require(VersionRules(tree))
+    expectNone((tree.files + tree.scripts).flatMap(rules.earlierVersions))
+  }
 
   @Test func `tests only with Swift Testing`() { expectNoneInFiles(ImportRules.testing) }
 

@@ -3,6 +3,8 @@ import Foundation
 /// The text files of the repository, read once for all checks.
 struct SourceTree {
   let files: [SourceFile]
+  /// The SDKs, the web UI and the scenarios: sources in other languages, to which few rules apply.
+  let scripts: [SourceFile]
   /// The paths of all files and folders, relative to the root.
   let paths: Set<String>
   /// The entries of the root directory.
@@ -19,11 +21,13 @@ struct SourceTree {
   private static let textExtensions: Set<String> = [
     "swift", "c", "h", "modulemap", "md", "sh", "json", "toml", "yml", "yaml",
   ]
+  private static let scriptExtensions: Set<String> = ["js", "ts", "py", "html", "txt"]
   private static let textFolders = [".ci/", ".githooks/", "configs/"]
 
   /// Creates an in-memory tree for testing rules.
   init(_ files: [SourceFile]) {
     self.files = files
+    scripts = []
     var paths: Set<String> = []
     for file in files {
       var parts = file.path.split(separator: "/")
@@ -39,6 +43,7 @@ struct SourceTree {
 
   private init(root: URL) {
     var (files, paths): ([SourceFile], Set<String>) = ([], [])
+    var scripts: [SourceFile] = []
     let manager = FileManager.default
     let walk = manager.enumerator(atPath: root.path)
     while let path = walk?.nextObject() as? String {
@@ -47,10 +52,13 @@ struct SourceTree {
         continue
       }
       paths.insert(path)
-      if Self.isText(path), let data = manager.contents(atPath: root.path + "/" + path) {
-        files.append(SourceFile(path: path, text: String(decoding: data, as: UTF8.self)))
-      }
+      guard Self.isText(path) || Self.isScript(path),
+        let data = manager.contents(atPath: root.path + "/" + path)
+      else { continue }
+      let file = SourceFile(path: path, text: String(decoding: data, as: UTF8.self))
+      if Self.isText(path) { files.append(file) } else { scripts.append(file) }
     }
+    self.scripts = scripts.sorted { $0.path < $1.path }
     self.files = files.sorted { $0.path < $1.path }
     self.paths = paths
     topLevel = paths.filter { !$0.contains("/") }.sorted()
@@ -59,6 +67,11 @@ struct SourceTree {
   private static func isText(_ path: String) -> Bool {
     textExtensions.contains((path as NSString).pathExtension)
       || textFolders.contains { path.hasPrefix($0) }
+  }
+
+  private static func isScript(_ path: String) -> Bool {
+    ["Sources/", "Simulations/"].contains(where: path.hasPrefix)
+      && scriptExtensions.contains((path as NSString).pathExtension)
   }
 
   func file(_ path: String) -> SourceFile? { files.first { $0.path == path } }
