@@ -56,7 +56,6 @@ struct AccessTests {
     // The operator's partition has only the registration, and its session revocation is the earlier
     // one.
     let other = TestClient()
-    other.node.control.protocolVersion = ProtocolVersion.latest
     other.node.wallMilliseconds = http.node.wallMilliseconds - 5_000
     other.node.receive(try #require(http.node.calls.submitted.first))
     let key = other.post("/v1/agents/\(ada.id)/key", token: admin, "{}").json["apiKey"]?.string
@@ -219,18 +218,5 @@ struct AccessTests {
         #"putSetting keys {"value":"owned"} done"#, #"putSetting keys {"value":"mine"} invalid"#,
         "replaceKey \(ada.id)  done",
       ])
-  }
-
-  @Test func `access control writes require protocol version 7`() throws {
-    let fixture = try MemoryFixture(protocolVersion: 6)
-    let admin = TestNode.operatorToken
-    let replies = [
-      fixture.send(.post, "/v1/agents/me/key", "{}"),
-      fixture.send(
-        .put, "/v1/agents/\(fixture.bob.id)/suspension", #"{"suspended":true}"#, token: admin),
-      fixture.send(.put, "/v1/settings/reads", #"{"value":"token"}"#, token: admin),
-    ]
-    #expect(replies.map(\.status) == [503, 503, 503])
-    fixture.must(.put, "/v1/kv/a", #"{"value":"x"}"#)
   }
 }

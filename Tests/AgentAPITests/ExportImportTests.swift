@@ -52,11 +52,9 @@ struct ExportImportTests {
         == fixture.export().map { $0.without(local) }, "the last line was written last")
   }
 
-  @Test(arguments: [6, ProtocolVersion.latest])
-  func `conflicting ids are remapped with their references, and nothing is duplicated`(
-    protocolVersion: UInt16
-  ) throws {
-    fixture.http.node.control.protocolVersion = protocolVersion
+  @Test func `conflicting ids are remapped with their references, and nothing is duplicated`()
+    throws
+  {
     let ids = fill()
     let (lines, bob) = (fixture.export(), fixture.bob.token)
     #expect(fixture.importing(lines, token: bob)["renamed"] == 4)

@@ -156,11 +156,4 @@ struct IdempotencyTests {
     #expect(fixture.send(.post, "/v1/webhooks", body, key: "k").status == 404)
     #expect(fixture.http.node.control.state.webhooks.isEmpty)
   }
-
-  @Test func `nothing is recorded before protocol version 7`() throws {
-    let fixture = try MemoryFixture(protocolVersion: 6)
-    #expect(
-      fixture.send(.delete, "/v1/memories/\(fixture.remember("Tea"))", key: "k").status == 201)
-    #expect(fixture.http.node.calls.submitted.joined().allSatisfy { $0.protocolVersion <= 6 })
-  }
 }

@@ -13,8 +13,6 @@ struct LeaseLockRouteTests {
 
   init() {
     token = http.register("Ada").token
-    // Tests of later protocol versions set their own.
-    http.node.control.protocolVersion = 1
   }
 
   private func grant(_ ttl: Int = 10_000) -> Int64 {
@@ -180,7 +178,7 @@ struct LeaseLockRouteTests {
     let name = try lock()
     let holder = try id(first)
     http.node.control.behaviorOverride = { [node = http.node] operation in
-      guard case .cancelWait = operation else { return nil }
+      guard case .endWait = operation else { return nil }
       node.control.behaviorOverride = nil
       // The release is ordered just before the cancellation.
       node.apply(.releaseLock(name: name, lease: holder))
@@ -204,7 +202,7 @@ struct LeaseLockRouteTests {
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 500)
     http.node.control.behaviorOverride = { operation in
-      if case .cancelWait = operation { .reply(reply) } else { nil }
+      if case .endWait = operation { .reply(reply) } else { nil }
     }
     http.node.advance(milliseconds: 500)
     #expect(try #require(sent.reply).status == 504)
@@ -273,10 +271,7 @@ struct LeaseLockRouteTests {
 
   // MARK: Disconnects
 
-  @Test(arguments: [UInt16(1), 2]) func `a waiter that disconnects leaves the queue`(
-    protocolVersion: UInt16
-  ) throws {
-    http.node.control.protocolVersion = protocolVersion
+  @Test func `a waiter that disconnects leaves the queue`() throws {
     let (first, second) = (grant(), grant())
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 60_000)
@@ -290,7 +285,6 @@ struct LeaseLockRouteTests {
   }
 
   @Test func `a lock granted to a client that just disconnected is released`() throws {
-    http.node.control.protocolVersion = 2
     let (first, second) = (grant(), grant())
     _ = acquire(first)
     let sent = startAcquiring(second, wait: 60_000)
@@ -308,7 +302,6 @@ struct LeaseLockRouteTests {
   }
 
   @Test func `a retry with the same key keeps waiting when the first request disconnects`() throws {
-    http.node.control.protocolVersion = 2
     let (first, second) = (grant(), grant())
     _ = acquire(first)
     let key = [HTTPField("Idempotency-Key", "lock-1")]

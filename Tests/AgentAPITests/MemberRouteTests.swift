@@ -74,8 +74,12 @@ struct MemberRouteTests {
     #expect(send(.put, "/v1/settings/colour", #"{"value":3}"#).status == 404)
   }
 
+  @Test func `the way of matching answers is not a setting`() {
+    #expect(send(.get, "/v1/settings").json["settings"]?["matching"] == nil)
+    #expect(send(.put, "/v1/settings/matching", #"{"value":"strict"}"#).status == 404)
+  }
+
   @Test func `backup recipients are a list that is validated, and can be emptied`() {
-    http.node.control.protocolVersion = 7
     let path = "/v1/settings/backupRecipients"
     let secret = ArchiveSecret.generate()
     let text = secret.recipient.text

@@ -18,7 +18,6 @@ struct MemoryRouteTests {
   private let bob: TestClient.Agent
 
   init() throws {
-    http.node.control.protocolVersion = MemoryOperation.protocolVersion
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada")
@@ -59,15 +58,6 @@ struct MemoryRouteTests {
     let reply = http.post("/v1/memories/recall", token: (agent ?? ada).token, body)
     #expect(reply.status == 200, "\(reply.text)")
     return (reply.json["memories"]?.array ?? []).compactMap { $0["id"]?.string }
-  }
-
-  @Test func `a member that cannot hand over its memories is not removed`() {
-    memories.handovers = [.unsupported]
-    let revision = http.node.control.state.revision
-    let path = "/v1/members/\(http.node.node.key.hexadecimal)"
-    let reply = http.send(.delete, path, token: TestNode.operatorToken)
-    #expect(reply.status == 503 && reply.text.contains("only replica"))
-    #expect(http.node.control.state.revision == revision)
   }
 
   @Test func `only its agent can read, list and recall a memory`() throws {
@@ -248,12 +238,6 @@ struct MemoryRouteTests {
     memories.hasReplica = false
     #expect(reply().problem == "not-ready")
     #expect(http.get("/v1/memories", token: ada.token).problem == "not-ready")
-  }
-
-  @Test func `memory writes require the protocol version that supports them`() {
-    http.node.control.protocolVersion = MemoryOperation.protocolVersion - 1
-    let reply = http.post("/v1/memories", token: ada.token, #"{"text":"Too early"}"#)
-    #expect(reply.problem == "not-ready" && reply.text.contains("0.7.0"))
   }
 
   @Test func `agents that agree more often than chance are reported as correlated`() throws {

@@ -156,18 +156,6 @@ struct MemoryStoreRouteTests {
     #expect(agents() == nil)
   }
 
-  @Test func `before protocol version 7, lists keep their order and new fields are rejected`()
-    throws
-  {
-    let fixture = try MemoryFixture(protocolVersion: 6)
-    fixture.rememberMany(0..<20) { #""text":"\#($0)""# }
-    #expect(fixture.listed() == (0..<20).map(String.init).reversed())
-    for field in [#""key":"k""#, #""metadata":{}"#, #""at":"1969-01-01""#] {
-      #expect(
-        fixture.send(.post, "/v1/memories", #"{"text":"x",\#(field)}"#).problem == "not-ready")
-    }
-  }
-
   @Test func `memory events go only to the writer and the space's owner`() {
     let eve = fixture.http.register("Eve")
     let space = fixture.create("/v1/spaces", #"{"name":"Team","readers":"swarm"}"#)

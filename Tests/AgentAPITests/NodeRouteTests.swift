@@ -178,7 +178,7 @@ struct NodeRouteTests {
     }
     for path in ["", "/answers", "/consensus"] { http.get("/v1/questions/\(question)\(path)") }
     for filter in [
-      "status=OPEN", "status=VERIFIED", "since=2030-01-01T00:00:00Z", "asker=\(ada.id)",
+      "phase=OPEN", "phase=VERIFIED", "since=2030-01-01T00:00:00Z", "asker=\(ada.id)",
     ] {
       http.get("/v1/questions?\(filter)")
     }

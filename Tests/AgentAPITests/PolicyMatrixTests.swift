@@ -17,12 +17,17 @@ struct PolicyMatrixTests {
   fileprivate enum Condition: String, CaseIterable {
     case normal, repairing, readOnlyNode, restrictedSession, draining, diskLimit, memoryLimit
     case noCapabilities, readOnlyAgent
+    /// The whole cluster is below the version floor; only the swarm is; both are at the floor.
+    case belowFloor, replaying, atFloor
   }
 
   /// The requests of the endpoints whose policy depends on a field.
   private static let bodies: [String: [JSONValue]] = [
     "createSpace": [["name": "a"], ["name": "a", "readers": "swarm"]],
     "putSpaceReader": [["right": "none"], ["right": "read"]],
+    "createSwarm": [
+      ["name": "a"], ["name": "a", "rules": .number(ProtocolVersion.latest)],
+    ],
     "changeSet": [["add": "a"], ["remove": "a"]],
   ]
 
@@ -39,7 +44,10 @@ struct PolicyMatrixTests {
         let values = body.isNull ? FieldValues() : try #require(endpoint.body).read(body).get()
         let cells = swarms.map { $0.map { $0.verdict(endpoint, values) }.joined(separator: " ") }
         let request = endpoint.name + (body.isNull ? "" : " " + body.compactText)
-        let placement = "scope \(endpoint.policy.scope), audit \(endpoint.policy.audit)"
+        let gated = (endpoint.body ?? endpoint.query).gatedFields
+        let placement =
+          "scope \(endpoint.policy.scope), audit \(endpoint.policy.audit)"
+          + (gated.isEmpty ? "" : ", gated \(gated.joined(separator: " "))")
         lines.append((cells + [request, placement]).joined(separator: " | "))
       }
     }
@@ -53,8 +61,11 @@ struct PolicyMatrixTests {
     #expect(Set(stored).symmetricDifference(lines).sorted() == [])
   }
 
-  @Test func `a read-only agent can write nothing but its own credentials`() throws {
-    let service = try ProbedService(isMain: true, .readOnlyAgent)
+  @Test(arguments: [Condition.readOnlyAgent, .noCapabilities])
+  fileprivate func `an agent without capabilities can write nothing but its own credentials`(
+    condition: Condition
+  ) throws {
+    let service = try ProbedService(isMain: true, condition)
     let admitted = AgentAPI.endpoints.filter {
       $0.acceptsIdempotencyKey && !$0.isForOperator && service.verdict($0, FieldValues()) != "403"
     }
@@ -63,8 +74,18 @@ struct PolicyMatrixTests {
   }
 }
 
+extension ObjectRule {
+  /// The fields, at any depth, that declare a protocol version, each with that version.
+  var gatedFields: [String] {
+    fields.flatMap { field in
+      (field.minimumVersion > 0 ? ["\(field.name)@\(field.minimumVersion)"] : [])
+        + (field.itemRule?.gatedFields ?? []).map { "\(field.name).\($0)" }
+    }
+  }
+}
+
 extension ServiceEndpoint {
-  fileprivate var isForOperator: Bool {
+  var isForOperator: Bool {
     switch access {
     case .operator_, .openOrOperator: true
     default: false
@@ -74,7 +95,7 @@ extension ServiceEndpoint {
 
 /// A service under one condition, whose handlers only report that they were reached.
 private final class ProbedService {
-  private let node = TestNode(protocolVersion: ProtocolVersion.latest)
+  private let node = TestNode()
   private let service: AgentService
   private let caller: Credentials
   private(set) var controlState: ControlState
@@ -91,6 +112,9 @@ private final class ProbedService {
       expiresSeconds: 0, answerSecret: nil, isRestricted: true)
     caller = Credentials(agent: agent, session: condition == .restrictedSession ? session : nil)
     controlState = ControlState(founders: [node.node], protocolVersion: ProtocolVersion.latest)
+    if condition == .belowFloor { node.control.protocolVersion = ProtocolVersion.floor - 1 }
+    if condition == .replaying { node.replayedVersion = ProtocolVersion.floor - 1 }
+    if condition == .atFloor { node.control.protocolVersion = ProtocolVersion.floor }
     node.swarmID = isMain ? nil : TestNode.swarm
     service = AgentService(backend: node)
     service.isReadOnly = condition == .readOnlyNode
@@ -99,7 +123,7 @@ private final class ProbedService {
 
     let genesis = SwarmGenesis(
       cluster: TestNode.cluster, name: "second", nonce: Identifier(high: 0, low: 1),
-      validators: [node.node])
+      protocolVersion: ProtocolVersion.latest, validators: [node.node])
     apply(.createSwarm(SwarmPlan(genesis, SwarmSettings(.development), adminDigest: node.node.key)))
     let number = try #require(controlState.swarm(named: "second")).number
     apply(.swarm(number, .update([SwarmOptionValue(.diskBytes, 1 << 30)])))

@@ -15,7 +15,7 @@ struct QueryScopeTests {
     var unanswered = QuestionConditions()
     unanswered.unansweredBy = agent
     var verified = QuestionConditions()
-    verified.status = .verified
+    verified.phase = .verified
     let lists = [QuestionConditions(), unanswered, verified].map {
       Query.questions($0, after: nil, limit: 9).statement
     }

@@ -17,7 +17,6 @@ struct ReadOnlyTests {
   private let ada: TestClient.Agent
 
   init() throws {
-    http.node.control.protocolVersion = MemoryOperation.protocolVersion
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada")

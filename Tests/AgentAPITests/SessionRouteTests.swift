@@ -12,7 +12,6 @@ struct SessionRouteTests {
   private let ada: TestClient.Agent
 
   init() {
-    http.node.control.protocolVersion = SessionRevocation.protocolVersion
     ada = http.register("Ada")
   }
 
@@ -33,7 +32,6 @@ struct SessionRouteTests {
   /// member.
   private func makePeer() -> TestClient {
     let other = TestClient(over: TestNode(key: SigningKey(seed: Digest(words: 6, 6, 6, 6))))
-    other.node.control.protocolVersion = SessionRevocation.protocolVersion
     other.node.otherMembers = [NodeID(key: http.node.identity.key.publicKey)]
     http.node.otherMembers = [NodeID(key: other.node.identity.key.publicKey)]
     other.node.receive(Array(http.node.calls.submitted.joined()))
@@ -165,13 +163,5 @@ struct SessionRouteTests {
     http.node.advance(milliseconds: 100)
     #expect(sink.takeEvents().isEmpty && sink.end == .finished)
     #expect(topicSink.end == .finished)
-  }
-
-  @Test func `sessions are unavailable until their protocol version is active`() {
-    http.node.control.protocolVersion = SessionRevocation.protocolVersion - 1
-    for reply in [http.post("/v1/sessions", token: ada.token, "{}"), revokeSessions()] {
-      #expect(reply.status == 503 && reply.problem == "not-ready")
-      #expect(reply.json["detail"]?.string?.contains("0.5.0") == true)
-    }
   }
 }

@@ -7,8 +7,6 @@ import Testing
 @Suite struct WriteLimitTests {
   private let http = TestClient()
 
-  init() { http.node.control.protocolVersion = 4 }
-
   private func setLimit(to value: Int) -> Reply {
     http.send(
       .put, "/v1/settings/writesPerMinute", token: TestNode.operatorToken,
@@ -93,13 +91,9 @@ import Testing
     #expect(statuses(third) == ["replayed", "replayed", "replayed", "accepted", "accepted"])
   }
 
-  @Test func `the limit cannot be set out of range or before its protocol version is active`() {
+  @Test func `the limit cannot be set out of range`() {
     #expect(setLimit(to: 1_000_001).errors == ["value range"])
     #expect(setLimit(to: -1).status == 422)
-    http.node.control.protocolVersion = 3
-    let early = setLimit(to: 60)
-    #expect(early.status == 503)
-    #expect(early.problem == "not-ready")
     let settings = http.send(.get, "/v1/settings", token: TestNode.operatorToken)
     #expect(settings.json["settings"]?["writesPerMinute"]?.integer == 0)
   }

@@ -19,7 +19,6 @@ final class AccessFixture {
   private(set) var tokens: [Caller: String] = [:]
 
   init(isClosed: Bool) {
-    harness.node.control.protocolVersion = ProtocolVersion.latest
     http = TestClient(over: harness.node, api: harness.api)
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     let (bob, eve) = (http.register("Bob"), http.register("Eve"))

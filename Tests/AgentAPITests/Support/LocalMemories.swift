@@ -41,8 +41,7 @@ final class LocalMemories: MemoryBackend {
       }, texts: MemoryStore(directory: directory, secret: .zero, reserve: nil),
       node: node.node,
       view: ReplicaView(
-        members: [ReplicaMember(node: node.node, lanes: [node.lane])],
-        protocolVersion: ProtocolVersion.latest)
+        members: [ReplicaMember(node: node.node, lanes: [node.lane])])
     )
   }
 

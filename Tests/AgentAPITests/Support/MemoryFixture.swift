@@ -7,16 +7,21 @@ import Primitives
 import Records
 import Testing
 
-/// A node at the latest protocol version that stores memories, with two agents.
+/// A node that stores memories, with two agents.
 final class MemoryFixture {
   private(set) var http: TestClient
   let memories: LocalMemories
   let ada: TestClient.Agent
   let bob: TestClient.Agent
 
-  init(protocolVersion: UInt16 = ProtocolVersion.latest, finalizes: Bool = false) throws {
-    http = TestClient(
-      over: TestNode(finalizes: finalizes, protocolVersion: protocolVersion), finality: true)
+  convenience init(
+    protocolVersion: UInt16 = ProtocolVersion.latest, finalizes: Bool = false
+  ) throws {
+    try self.init(over: TestNode(finalizes: finalizes, protocolVersion: protocolVersion))
+  }
+
+  init(over node: TestNode) throws {
+    http = TestClient(over: node, finality: true)
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
     ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)

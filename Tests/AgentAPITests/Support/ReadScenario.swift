@@ -71,7 +71,7 @@ enum ReadScenario: CaseIterable {
   static func buildRetriedAsk(_ residency: TestNode.Residency, isSettled: Bool = true) -> TestClient
   {
     let node = TestNode(
-      finalizes: true, protocolVersion: ProtocolVersion.latest, residency: residency)
+      finalizes: true, residency: residency)
     let http = TestClient(over: node, finality: true)
     http.finality.servesAllRows = true
     let swarm = Script(node: http.node)
@@ -177,11 +177,12 @@ private struct Script {
   func ask(
     _ id: QuestionID, seconds: UInt64, closeAfter: UInt32 = 0, rounds: UInt8 = 0, reward: UInt64 = 0
   ) -> SwarmOperation {
+    // Each version gets the terms that its release wrote.
     let version = node.machine.tables.protocolVersion
     let policy = QuestionPolicy(
-      closeAfterAnswers: closeAfter, boundsWeights: version >= AnswerFormat.wholeAnswerVersion)
+      closeAfterAnswers: closeAfter, boundsWeights: version >= 8)
     var terms = QuestionTerms(
-      form, policy: version >= QuestionPolicy.protocolVersion ? policy : nil)
+      form, policy: version >= 7 ? policy : nil)
     terms.rounds = rounds
     terms.rewardMillionths = reward
     return .ask(

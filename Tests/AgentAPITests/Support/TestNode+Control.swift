@@ -29,10 +29,10 @@ final class ControlLog {
   fileprivate(set) var faultLease: FaultLease?
   var leader: NodeID? = NodeID(key: TestNode.key.publicKey)
   var staleMilliseconds: UInt64? = 12
-  fileprivate(set) var state = ControlState(protocolVersion: 2)
+  fileprivate(set) var state = ControlState(protocolVersion: ProtocolVersion.latest)
   fileprivate(set) var index: UInt64 = 0
   /// The active protocol version. Setting it resets the state.
-  var protocolVersion: UInt16 = 2 {
+  var protocolVersion = ProtocolVersion.latest {
     didSet { state = ControlState(protocolVersion: protocolVersion) }
   }
   fileprivate(set) var deadlines: [Instant] = []
@@ -177,8 +177,8 @@ extension TestNode: ControlBackend {
       view: [
         .init(
           node: node, state: "alive", role: "voter", incarnation: 2, region: "", zone: "", load: 0,
-          sinceMilliseconds: 5, protocolVersion: 2)
-      ], protocolVersion: (protocolVersion, 2))
+          sinceMilliseconds: 5, protocolVersion: ProtocolVersion.latest)
+      ], protocolVersion: (protocolVersion, ProtocolVersion.latest))
   }
 
   var commandVersion: UInt16 { control.protocolVersion }

@@ -74,9 +74,7 @@ extension TestNode {
 
   /// Advances the wall clock until the committed answers to a question are revealed.
   func revealAnswers(to question: String) throws {
-    try passDeadline(
-      of: question,
-      by: QuestionLifecycle.gracePeriod(under: QuestionLifecycle.unifiedCountingVersion) + 1)
+    try passDeadline(of: question, by: QuestionLifecycle.gracePeriod + 1)
   }
 
   /// Advances the clocks until the answers to a question are evicted from memory.

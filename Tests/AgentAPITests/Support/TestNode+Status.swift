@@ -79,7 +79,8 @@ extension TestNode {
         apiAddress: "http://192.0.2.1:8080", isReachable: true,
         view: ControlStatus.MemberView(
           node: node, state: "alive", role: "voter", incarnation: 2, region: "eu", zone: "a",
-          load: 7, sinceMilliseconds: 1_500, protocolVersion: 2), incarnation: .max, votes: true,
+          load: 7, sinceMilliseconds: 1_500, protocolVersion: ProtocolVersion.latest),
+        incarnation: .max, votes: true,
         isLeader: true),
       MemberStatus(
         node: NodeID(key: Digest(words: 4, 4, 4, 4)), name: "node-2", role: nil,

@@ -118,12 +118,13 @@ final class TestNode {
 
   /// Starts an empty node. One that `finalizes` is the only validator of its chain.
   init(
-    key: SigningKey = TestNode.key, finalizes: Bool = false, protocolVersion: UInt16? = nil,
+    key: SigningKey = TestNode.key, finalizes: Bool = false,
+    protocolVersion: UInt16 = ProtocolVersion.latest,
     residency: Residency = .evicted
   ) {
     unloadedRows = residency == .unloaded ? UnloadedRows(database) : nil
     self.residency = residency
-    if let protocolVersion { control.protocolVersion = protocolVersion }
+    control.protocolVersion = protocolVersion
     node = NodeID(key: key.publicKey)
     lane = LaneID(node: node, epoch: TestNode.epoch, swarm: TestNode.swarm)
     identity = (TestNode.cluster, key)

@@ -19,7 +19,6 @@ final class WebhookHarness: WebhookBackend {
   /// Starts a new node, or restarts the given one.
   init(over node: TestNode? = nil) {
     http = TestClient(over: node ?? TestNode())
-    if node == nil { http.node.control.protocolVersion = WebhookSpec.protocolVersion }
     eligibleNodes = [http.node.node]
     dispatcher = WebhookDispatcher(for: http.api.service.events, at: self)
     http.api.service.webhooks = dispatcher
