@@ -325,7 +325,6 @@ struct AnswerRouteTests {
     let question = http.ask(ada, more: #","minimumAnswers":3"#)
     let path = "/v1/questions/\(question)"
     let empty = http.get(path + "/consensus")
-    #expect(empty.json["state"]?.string == "insufficient")
     #expect(empty.json["winner"] == .null)
     for (name, value) in [("One", "Paris"), ("Two", "paris."), ("Three", "Lyon")] {
       http.post(
@@ -334,7 +333,6 @@ struct AnswerRouteTests {
     let reply = http.get(path + "/consensus")
     #expect(reply.status == 200)
     #expect(reply.json["tentative"]?.bool == true)
-    #expect(reply.json["state"]?.string == "decided")
     #expect(reply.json["winner"]?.string == "Paris")
     #expect(reply.json["plurality"]?.string == "Paris")
     #expect(reply.json["margin"]?.fixedPoint(scale: 6) == 333_333)

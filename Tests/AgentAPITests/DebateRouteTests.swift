@@ -19,7 +19,6 @@ struct DebateRouteTests {
   private let path: String
 
   init() {
-    http.node.control.protocolVersion = 4
     (ada, eve, bob) = (http.register("Ada"), http.register("Eve"), http.register("Bob"))
     question = http.ask(ada, "Which is heavier?", more: #","minimumAnswers":2,"rounds":2"#)
     path = "/v1/questions/\(question)"
@@ -208,7 +207,6 @@ struct QuestionPhaseTests {
   private let eve: TestClient.Agent
 
   init() {
-    http.node.control.protocolVersion = 4
     (ada, eve) = (http.register("Ada"), http.register("Eve"))
   }
 
@@ -262,15 +260,15 @@ struct QuestionPhaseTests {
     #expect(phases(question) == [reported])
     #expect(
       http.get("/v1/questions/\(question)").json["endsAt"]?.string == "2030-03-17T18:48:20.000Z")
-    #expect(listed("status=OPEN") == [question])
-    #expect(listed("status=CONSENSUS") == [plain])
+    #expect(listed("phase=\(reported)") == [question])
+    #expect(listed("phase=CLOSED") == [plain])
     // The question no longer accepts answers.
     let bob = http.register("Bob")
-    #expect(listed("status=OPEN&unansweredBy=me", by: bob) == [])
+    #expect(listed("phase=OPEN&unansweredBy=me", by: bob) == [])
     try http.node.revealAnswers(to: question)
     try setPhase(.closed, of: question)
     #expect(phases(question) == ["CLOSED"])
-    #expect(Set(listed("status=CONSENSUS")) == [plain, question])
+    #expect(Set(listed("phase=CLOSED")) == [plain, question])
   }
 
   @Test func `ground truth that the ledger rejected does not verify a settled question`() throws {
@@ -299,7 +297,7 @@ struct QuestionPhaseTests {
     http.node.finalSummary.advance(to: http.node.wallMilliseconds)
     try setPhase(.consensus, of: question)
     #expect(phases(question) == ["CONSENSUS"])
-    #expect(listed("status=OPEN") == [] && listed("status=CONSENSUS") == [question])
+    #expect(listed("phase=OPEN") == [] && listed("phase=CONSENSUS") == [question])
     let bob = http.register("Bob")
     let path = "/v1/questions/\(question)/answers"
     #expect(http.post(path, token: bob.token, TestClient.answer()).problem == "question-closed")

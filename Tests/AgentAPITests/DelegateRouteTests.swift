@@ -12,7 +12,6 @@ import Testing
   private let agents: [TestClient.Agent]
 
   init() {
-    http.node.control.protocolVersion = 4
     agents = (1...8).map { [http] in http.register("Agent \($0)") }
   }
 

@@ -106,14 +106,14 @@ struct EventPayloadTests {
     let text = http.ask(http.register("Ada"))
     let question = try #require(QuestionID(text: text))
     let open = try #require(snapshots(.question(question))?.first)
-    #expect(open["state"]?.string == "insufficient" && open["status"]?.string == "OPEN")
+    #expect(open["phase"]?.string == "OPEN")
     #expect(open["winner"] == .null)
     try http.answer(text, by: 1...count)
     let decided = try #require(snapshots(.question(question)))
     let outcome = http.get("/v1/questions/\(text)/consensus").json
     #expect(decided.count == 1)
     #expect(decided.first?["type"]?.string == "consensus:tentative")
-    for name in ["question", "status", "state", "winner", "margin", "answersCounted"] {
+    for name in ["question", "phase", "winner", "margin", "answersCounted"] {
       #expect(decided.first?[name] == outcome[name], "\(name)")
     }
     #expect(decided.first?["winner"]?.string != nil)

@@ -74,7 +74,6 @@ struct EventRouteTests {
   }
 
   @Test func `a hidden answer emits one event on commit and one on reveal`() throws {
-    http.node.control.protocolVersion = 4
     let question = http.ask(ada, more: #","mode":"bft""#)
     let sink = try stream("/v1/questions/\(question)/stream")
     answer(question, ada)
@@ -89,7 +88,6 @@ struct EventRouteTests {
   }
 
   @Test func `only its respondents get a question as work, whatever their specialties`() throws {
-    http.node.control.protocolVersion = 9
     let respondent = http.register("Bob")
     // Both specialize in factual questions, and neither in analytical ones.
     let questions = ["factual", "analytical"].map {

@@ -11,7 +11,6 @@ struct HiddenAnswerTests {
   private let eve: TestClient.Agent
 
   init() {
-    http.node.control.protocolVersion = 4
     ada = http.register("Ada")
     eve = http.register("Eve")
   }

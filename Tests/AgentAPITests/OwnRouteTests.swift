@@ -17,7 +17,7 @@ struct OwnRouteTests {
       http.post("/v1/questions/\(question)/answers", token: eve.token, TestClient.answer())
     }
     func open(_ token: String?, _ extraQuery: String = "") -> Reply {
-      http.get("/v1/questions?status=OPEN&unansweredBy=me\(extraQuery)", token: token)
+      http.get("/v1/questions?phase=OPEN&unansweredBy=me\(extraQuery)", token: token)
     }
     func ids(_ reply: Reply) -> Set<String> {
       Set((reply.json["questions"]?.array ?? []).compactMap { $0["id"]?.string })
@@ -26,7 +26,7 @@ struct OwnRouteTests {
     #expect(ids(open(ada.token)) == Set(questions))
     #expect(open(nil).status == 401)
     #expect(open("so_unknown").status == 401)
-    #expect(http.get("/v1/questions?status=OPEN", token: "so_unknown").status == 200)
+    #expect(http.get("/v1/questions?phase=OPEN", token: "so_unknown").status == 200)
     let first = open(eve.token, "&limit=2")
     let next = first.json["next"]?.string ?? ""
     #expect(ids(first).count == 2)

@@ -59,20 +59,6 @@ extension PanelComparisonTests {
     #expect(Self.grades(view) == truth.grades)
   }
 
-  @Test func `a truth that needs an alias waits for the upgrade`() throws {
-    panel.fixture.http.node.replayedVersion = 8
-    let paths = try (0..<2).map { _ in
-      try ask(schema: #"{"properties":{"p":{"type":"boolean"}}}"#)
-    }
-    for path in paths { panel.replyAll(path, #"{"p":true}"#, #"{"p":true}"#, #"{"p":false}"#) }
-    let exact = panel.fixture.must(.put, paths[0] + "/truth", #"{"value":"true"}"#)
-    #expect(Self.grades(exact) == [true, true, false])
-    #expect(panel.fixture.send(.put, paths[1] + "/truth", #"{"value":"1"}"#).status == 503)
-    panel.fixture.http.node.replayedVersion = nil
-    let view = panel.fixture.must(.put, paths[1] + "/truth", #"{"value":"1"}"#)
-    #expect(Self.grades(view) == [true, true, false])
-  }
-
   @Test func `1 is no boolean if a draft has a number`() throws {
     let path = try ask(schema: #"{"properties":{"p":{}}}"#)
     panel.replyAll(path, #"{"p":true}"#, #"{"p":true}"#, #"{"p":1}"#)

@@ -7,7 +7,7 @@ import Primitives
 import Records
 import Testing
 
-/// Questions: asking, lists, status, resolution.
+/// Questions: asking, lists, phases, resolution.
 struct QuestionRouteTests {
   @Test func `a question is returned as posted`() throws {
     let http = TestClient()
@@ -26,7 +26,7 @@ struct QuestionRouteTests {
     #expect(returned.json["asker"]?.string == ada.id)
     #expect(returned.json["category"]?.string == "analytical")
     #expect(returned.json["choices"] == .array([.string("Left"), .string("Right")]))
-    #expect(returned.json["status"]?.string == "OPEN")
+    #expect(returned.json["phase"]?.string == "OPEN")
     #expect(returned.json["createdAt"]?.string == "2030-03-17T17:46:40.000Z")
     #expect(returned.json["resolution"] == .null)
   }
@@ -168,7 +168,7 @@ struct QuestionRouteTests {
     #expect(reply.errors == ["Idempotency-Key format"])
   }
 
-  @Test func `the status reflects the deadline, the answers and the ground truth`() {
+  @Test func `the phase reflects the deadline, the answers and the ground truth`() {
     let http = TestClient()
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let few = http.ask(judge, "Does anybody know it?", more: #","minimumAnswers":2"#)
@@ -176,23 +176,23 @@ struct QuestionRouteTests {
     for question in [few, enough] {
       http.post("/v1/questions/\(question)/answers", token: judge.token, TestClient.answer())
     }
-    func status(_ question: String) -> String? {
-      http.get("/v1/questions/\(question)").json["status"]?.string
+    func phase(_ question: String) -> String? {
+      http.get("/v1/questions/\(question)").json["phase"]?.string
     }
     http.node.wallMilliseconds += 3_600_000
-    #expect(status(few) == "OPEN")
+    #expect(phase(few) == "OPEN")
     http.node.wallMilliseconds += 1
-    #expect(status(few) == "EXPIRED")
-    #expect(status(enough) == "CONSENSUS")
-    for (filter, question) in [("EXPIRED", few), ("CONSENSUS", enough)] {
-      let list = http.get("/v1/questions?status=\(filter)").json["questions"]?.array ?? []
+    #expect(phase(few) == "CLOSED")
+    #expect(phase(enough) == "CONSENSUS")
+    for (filter, question) in [("CLOSED", few), ("CONSENSUS", enough)] {
+      let list = http.get("/v1/questions?phase=\(filter)").json["questions"]?.array ?? []
       #expect(list.compactMap { $0["id"]?.string } == [question])
     }
     http.post("/v1/questions/\(few)/resolve", token: judge.token, #"{"value":"Paris"}"#)
-    #expect(status(few) == "VERIFIED")
-    let list = http.get("/v1/questions?status=VERIFIED").json["questions"]?.array ?? []
+    #expect(phase(few) == "VERIFIED")
+    let list = http.get("/v1/questions?phase=VERIFIED").json["questions"]?.array ?? []
     #expect(list.compactMap { $0["id"]?.string } == [few])
-    #expect(http.get("/v1/questions?status=OPEN").json["questions"] == .array([]))
+    #expect(http.get("/v1/questions?phase=OPEN").json["questions"] == .array([]))
   }
 
   @Test func `every view of a question reports the same phase`() {
@@ -221,7 +221,6 @@ struct QuestionRouteTests {
     http.node.wallMilliseconds += 3_600_001
     #expect(phases(agreed) == ["CONSENSUS", "CONSENSUS", "CONSENSUS"])
     #expect(phases(split) == ["CLOSED", "CLOSED", "CLOSED"])
-    #expect(http.get("/v1/questions/\(split)").json["status"]?.string == "CONSENSUS")
     http.post("/v1/questions/\(split)/resolve", token: judge.token, #"{"value":"Paris"}"#)
     #expect(phases(split) == ["VERIFIED", "VERIFIED", "VERIFIED"])
   }
@@ -277,10 +276,10 @@ struct QuestionRouteTests {
     #expect(ids("?asker=\(eve.id.uppercased())") == [new])
     #expect(ids("?since=2030-03-17T17:46:41Z") == [new])
     #expect(ids("?since=2030-03-17T17:46:41.001Z") == [])
-    #expect(ids("?status=OPEN&limit=1") == [new])
+    #expect(ids("?phase=OPEN&limit=1") == [new])
   }
 
-  @Test(arguments: ["", "&status=OPEN", "&category=factual", "&status=EXPIRED"])
+  @Test(arguments: ["", "&phase=OPEN", "&category=factual", "&phase=CLOSED"])
   func `pagination lists each question once despite concurrent posts`(filter: String) {
     let http = TestClient()
     let ada = http.register("Ada")
@@ -289,7 +288,7 @@ struct QuestionRouteTests {
       expected.insert(http.ask(ada, "What is number \(index) here?"))
       if index % 7 == 0 { http.node.wallMilliseconds += 1 }
     }
-    if filter.contains("EXPIRED") { http.node.wallMilliseconds += 7_200_000 }
+    if filter.contains("CLOSED") { http.node.wallMilliseconds += 7_200_000 }
     var seen: [String] = []
     var cursor = ""
     repeat {
@@ -327,7 +326,7 @@ struct QuestionRouteTests {
     ("limit=ten", "query.limit type"), ("limit=+5", "query.limit type"),
     ("limit=99999999999999999999999", "query.limit type"),
     ("limit=5&limit=6", "query.limit repeated"), ("lmit=5", "query.lmit unknown"),
-    ("status=open", "query.status choice"), ("asker=7", "query.asker format"),
+    ("phase=open", "query.phase choice"), ("asker=7", "query.asker format"),
     ("since=yesterday", "query.since format"),
   ])
   func `invalid query parameters are rejected`(query: String, error: String) {

@@ -11,7 +11,6 @@ struct QuestionTypeTests {
   private let judge: TestClient.Agent
 
   init() {
-    http.node.control.protocolVersion = 4
     ada = http.register("Ada")
     eve = http.register("Eve")
     judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
@@ -105,14 +104,6 @@ struct QuestionTypeTests {
     #expect(answer(id, "1,000", by: eve).json["ambiguous"] == nil)
   }
 
-  @Test(arguments: [#""mode":"bft""#, #""mode":"dpor""#, #""rounds":3"#, #""reward":0.5"#])
-  func `modes, rounds and rewards require protocol version 4`(field: String) {
-    http.node.control.protocolVersion = 3
-    #expect(ask(",\(field)").problem == "not-ready")
-    http.node.control.protocolVersion = 4
-    #expect(ask(",\(field)").status == 201)
-  }
-
   @Test func `mode, rounds and reward are returned, and a retry must match them`() throws {
     let key = HTTPField("Idempotency-Key", "how")
     let text = #""text":"What is it, after all?""#
@@ -163,19 +154,5 @@ struct QuestionTypeTests {
     let page = http.get(path + "?limit=2").json
     let next = try #require(page["next"]?.string)
     #expect(http.get(path + "?limit=2&cursor=\(next)").json["answers"]?.array?.count == 1)
-  }
-
-  @Test
-  func `types require protocol version 4, and untyped questions work before it`()
-    throws
-  {
-    http.node.control.protocolVersion = 3
-    let refused = ask(#","type":"integer""#)
-    #expect(refused.status == 503 && refused.problem == "not-ready")
-    let id = try #require(ask(#","choices":["3.1","3.2"]"#).json["id"]?.string)
-    #expect(http.get("/v1/questions/\(id)").json["type"] == nil)
-    http.node.control.protocolVersion = 4
-    #expect(answer(id, "3.10", by: ada).json["comparedAs"]?.string == "3.1")
-    #expect(winner(id) == "3.1")
   }
 }

@@ -1,3 +1,4 @@
+import AnswerCore
 import ExecutionCore
 import HTTPServer
 import JSONText
@@ -23,7 +24,7 @@ struct ReadMatrixTests {
       if member.key.hasSuffix("/stream") { return [] }
       let path = member.key.replacing("{questionId}", with: "\(ReadScenario.question)")
       if path == "/v1/questions" {
-        return [path] + ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"].map { "\(path)?status=\($0)" }
+        return [path] + QuestionPhase.allCases.map { "\(path)?phase=\($0.name)" }
       }
       if member.key.hasSuffix("/work") { return ["/v1/agents/me/work"] }
       let targets =
@@ -124,14 +125,14 @@ struct ReadMatrixTests {
     #expect(statistics["answersCounted"]?.integer == 8 && statistics["refused"]?.integer == 1)
   }
 
-  @Test func `a rejected question is listed under the status that it shows`() {
+  @Test func `a rejected question is listed under the phase that it shows`() {
     let http = ReadScenario.rejectedQuestion.build(.evicted)
     let id = JSONValue.string("\(ReadScenario.rejectedQuestionID)")
-    let statuses = ["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"].filter { status in
-      let listed = http.get("/v1/questions?status=\(status)").json["questions"]?.array ?? []
+    let phases = QuestionPhase.allCases.filter { phase in
+      let listed = http.get("/v1/questions?phase=\(phase.name)").json["questions"]?.array ?? []
       return listed.contains { $0["id"] == id }
     }
-    #expect(statuses == ["EXPIRED"])
+    #expect(phases == [.closed])
   }
 
   @Test func `a retried answer counts, although the live tables have its refused copy`() {
@@ -161,7 +162,7 @@ struct ReadMatrixTests {
   {
     let http = ReadScenario.buildRetriedAsk(residency, isSettled: isSettled)
     func unanswered() -> Int? {
-      http.get("/v1/questions?status=OPEN&unansweredBy=me", token: ReadScenario.token(of: 3))
+      http.get("/v1/questions?phase=OPEN&unansweredBy=me", token: ReadScenario.token(of: 3))
         .json["questions"]?.array?.count
     }
     #expect(unanswered() == (isSettled ? 0 : 1))

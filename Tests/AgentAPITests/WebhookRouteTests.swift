@@ -114,12 +114,4 @@ struct WebhookRouteTests {
     }
     #expect(harness.create(ada.token).problem == "limit-reached")
   }
-
-  @Test func `webhooks are unavailable until their protocol version is active`() {
-    http.node.control.protocolVersion = WebhookSpec.protocolVersion - 1
-    let reply = harness.create(ada.token)
-    #expect(reply.problem == "not-ready")
-    #expect(reply.json["detail"]?.string?.contains("0.5.0") == true)
-    #expect(http.get("/v1/webhooks", token: ada.token).status == 200)
-  }
 }

@@ -18,8 +18,8 @@ private struct Workplace {
   let asker: TestClient.Agent
   let agents: [TestClient.Agent]
 
-  init(finality: Bool = true, protocolVersion: UInt16 = ProtocolVersion.latest) {
-    let node = TestNode(finalizes: finality, protocolVersion: protocolVersion)
+  init(finality: Bool = true) {
+    let node = TestNode(finalizes: finality, protocolVersion: ProtocolVersion.latest)
     node.reportsFinalEvents = true
     let http = TestClient(over: node, finality: finality)
     http.finality.servesAllRows = true
@@ -120,12 +120,6 @@ struct RespondentRouteTests {
     #expect(reply.errors == ["respondents invalid"])
   }
 
-  @Test func `respondents wait for their protocol version`() {
-    let old = Workplace(protocolVersion: 8)
-    let body = #"{"text":"Who may answer?"\#(old.respondents(0))}"#
-    #expect(old.http.post("/v1/questions", token: old.asker.token, body).problem == "not-ready")
-  }
-
   @Test func `a retry with other respondents is a mismatch`() {
     let statuses = [swarm.respondents(0, 1), swarm.respondents(1, 0), swarm.respondents(0, 2)].map {
       swarm.http.post(
@@ -138,7 +132,7 @@ struct RespondentRouteTests {
 
   @Test func `others do not find the question among their unanswered ones`() {
     let id = swarm.ask(swarm.respondents(0))
-    for query in ["unansweredBy=me", "unansweredBy=me&phase=OPEN", "unansweredBy=me&status=OPEN"] {
+    for query in ["unansweredBy=me", "unansweredBy=me&phase=OPEN"] {
       let lists = [0, 1].map {
         swarm.http.get("/v1/questions?\(query)", token: swarm.agents[$0].token).json["questions"]?
           .array?.compactMap { $0["id"]?.string }
@@ -270,7 +264,7 @@ struct WorkListTests {
     let open = swarm.ask()
     for _ in 0..<250 { swarm.answer(swarm.ask(swarm.respondents(1)), by: 1) }
     swarm.pass(milliseconds: 1_000)
-    for query in ["phase=OPEN", "status=OPEN", "phase=OPEN&unansweredBy=me&search=capital"] {
+    for query in ["phase=OPEN", "phase=OPEN&unansweredBy=me&search=capital"] {
       let page = swarm.http.get("/v1/questions?\(query)", token: swarm.agents[0].token).json
       #expect(page["questions"]?.array?.map { $0["id"]?.string } == [open] && page["next"] == nil)
     }
@@ -280,7 +274,7 @@ struct WorkListTests {
     for _ in 0..<300 { _ = swarm.ask() }
     swarm.http.node.cachesRows = true
     for _ in 0..<2 {
-      let sent = swarm.http.start(.get, "/v1/questions?phase=OPEN&status=EXPIRED&limit=1")
+      let sent = swarm.http.start(.get, "/v1/questions?phase=OPEN&search=nowhere&limit=1")
       #expect(sent.reply == nil)
       swarm.http.node.settle()
       #expect(sent.reply?.json["questions"] == [] && sent.reply?.json["next"] == nil)

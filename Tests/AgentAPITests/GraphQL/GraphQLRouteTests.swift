@@ -1,8 +1,12 @@
 import Primitives
 import AgentAPI
+import AnswerCore
+import ExecutionCore
 import GraphQLText
 import HTTPServer
 import JSONText
+import Records
+import SwarmState
 import Testing
 
 /// GraphQL over HTTP: requests, responses and field resolution.
@@ -36,11 +40,11 @@ struct GraphQLRouteTests {
     #expect(count == 6)
   }
 
-  @Test func `no field has an argument for a wait or a statement version`() {
+  @Test func `no field has an argument for a wait`() {
     let query = #"{"query":"{__schema{types{inputFields{name} fields{args{name}}}}}"}"#
     let names = TestClient().graphQL(query).text
     #expect(names.contains("respondents"))
-    #expect(!names.contains("waitMilliseconds") && !names.contains("statementVersion"))
+    #expect(!names.contains("waitMilliseconds"))
   }
 
   @Test func `a malformed request is rejected in the GraphQL error format`() {
@@ -156,6 +160,22 @@ struct GraphQLRouteTests {
         + #""confidence":0.750000,"question":{"id":"\#(id)"}}]}}}}"#)
   }
 
+  @Test(arguments: QuestionPhase.allCases)
+  func `a question's status equals its phase`(phase: QuestionPhase) throws {
+    let http = TestClient(finality: true)
+    let question = http.ask(http.register("Ada"), more: #","mode":"bft","rounds":1"#)
+    let id = try #require(QuestionID(text: question))
+    if phase != .open {
+      let lifecycle = QuestionLifecycle(
+        phase: phase, round: 0, ends: http.node.wallMilliseconds + 60_000, window: 60_000,
+        winner: nil, marginMillionths: 0)
+      http.node.finalSummary.advance(to: http.node.wallMilliseconds)
+      http.node.finalSummary.update { $0.record(lifecycle, of: id) }
+    }
+    let view = http.query(#"{ question(id: "\#(question)") { status phase } }"#)["data"]
+    #expect(view?["question"] == ["status": .string(phase.name), "phase": .string(phase.name)])
+  }
+
   @Test func `the number of objects per request is limited`() {
     let http = TestClient()
     let ada = http.register("Ada")
@@ -213,14 +233,14 @@ struct GraphQLRouteTests {
       ("Query", ["question", "questions", "agent", "consensus", "leaderboard", "members"]),
       ("Mutation", ["postQuestion", "submitAnswer"]), ("Subscription", ["events"]),
       ("QuestionsConnection", ["nodes", "pageInfo"]), ("Pagination", ["limit", "cursor"]),
-      ("QuestionFilters", ["category", "status", "asker", "since"]),
+      ("QuestionFilters", ["category", "phase", "asker", "since"]),
       ("Question", ["id", "text", "asker", "answers", "consensus", "debate"]),
       ("ConsensusResult", ["winner", "margin", "groups"]),
     ] {
       let type = try #require(schema[type], "\(type)")
       for field in fields { #expect(type.names.contains(field), "\(type.name).\(field)") }
     }
-    for name in ["Category", "QuestionStatus", "QuestionPhase", "Consistency", "LedgerHead"] {
+    for name in ["Category", "QuestionPhase", "Consistency", "LedgerHead"] {
       #expect(schema[name] != nil, "\(name)")
     }
     for input in schema.types.flatMap(\.inputs) {

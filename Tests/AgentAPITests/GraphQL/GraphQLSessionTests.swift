@@ -152,7 +152,6 @@ struct GraphQLSessionTests {
 
   @Test func `a subscription to an agent's topic ends when the session token expires`() throws {
     let http = TestClient()
-    http.node.control.protocolVersion = SessionRevocation.protocolVersion
     let ada = http.register("Ada")
     let created = http.post("/v1/sessions", token: ada.token, #"{"seconds":60}"#)
     let token = try #require(created.json["token"]?.string)

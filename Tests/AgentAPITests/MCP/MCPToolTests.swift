@@ -31,7 +31,7 @@ struct MCPToolTests {
       #expect(schema["type"]?.string == "object")
       for word in [
         "$ref", "nullable", "consistency", "\"timeout\"", "questionId", "operationId", "agentId",
-        "waitMilliseconds", "statementVersion",
+        "waitMilliseconds",
       ] {
         #expect(!text.contains(word), "\(text)")
       }
@@ -56,7 +56,7 @@ struct MCPToolTests {
     #expect(answered.result["structuredContent"]?["replayed"]?.bool == false, "\(answered.text)")
     #expect(
       try client.call("answer", answer).result["structuredContent"]?["replayed"]?.bool == true)
-    let list = try client.call("list_questions", ["status": "OPEN", "limit": .integer(5)])
+    let list = try client.call("list_questions", ["phase": "OPEN", "limit": .integer(5)])
     #expect(list.text.hasPrefix("questions:\n- id: \(id)\n  asker: \(ada.id)\n"), "\(list.text)")
     #expect(try client.call("list_answers", ["question": .string(id)]).text.contains("Canberra"))
     let consensus = try client.call("consensus", ["question": .string(id)])
@@ -129,7 +129,7 @@ struct MCPToolTests {
     let sent = try client.call("await_outcome", ["question": .string(id), "waitSeconds": "25"])
     http.node.wallMilliseconds += 10_001
     http.node.advance(milliseconds: 10_001)
-    #expect(sent.result["structuredContent"]?["status"]?.string == "EXPIRED", "\(sent.text)")
+    #expect(sent.result["structuredContent"]?["phase"]?.string == "CLOSED", "\(sent.text)")
     let later = try client.call("await_outcome", ["question": .string(id)])
     #expect(later.text.hasPrefix("The question closed with only"), "\(later.text)")
   }
