@@ -399,9 +399,9 @@ let runtime: [Target] = [
       "Archives", "BFTCore", "Configuration", "ControlCore", "ControlStorage", "CoreKit", "Crypto",
       "Database", "Encryption", "ExecutionCore", "GossipCore", "HTTPClient", "JSONText", "Journal",
       "LaneStorage", "LedgerStorage", "MembershipCore", "Memories", "MemoryCore", "MemoryStorage",
-      "Merkle", "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "Reactor",
-      "Records", "ServiceKit", "SnapshotCore", "SwarmBackend", "SwarmQueries", "SwarmState",
-      "Telemetry", "TextSearch", "VoteStorage", "Wire", "PanelCore",
+      "Merkle", "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "RaftCore",
+      "Reactor", "Records", "ServiceKit", "SnapshotCore", "SwarmBackend", "SwarmQueries",
+      "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire", "PanelCore",
     ]),
 ]
 
@@ -611,8 +611,9 @@ let testTargets: [Target] = [
       "ControlCore", "ControlService", "CoreKit", "Crypto", "Database", "EventService",
       "ExecutionCore", "GossipCore", "GraphQLText", "HTTPServer", "HandlerKit", "JSONText",
       "LedgerService", "LedgerStorage", "Memories", "MemoryCore", "MemoryService", "MemoryStorage",
-      "Merkle", "NodeCore", "Operations", "Primitives", "ProofFiles", "QuestionService", "Records",
-      "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState", "TestTier", "WebhookCore", "Wire",
+      "Merkle", "NodeCore", "Operations", "PanelCore", "Primitives", "ProofFiles",
+      "QuestionService", "Records", "ServiceKit", "SwarmBackend", "SwarmQueries", "SwarmState",
+      "TestTier", "WebhookCore", "Wire",
     ], exclude: ["Golden"]),
   tests(
     "ProofFilesTests",

@@ -228,7 +228,7 @@ export type DebateOpenedEvent = { type: "debate:opened"; id: string; tier: "loca
 
 export type ConsensusReachedEvent = { type: "consensus:reached"; id: string; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; winner: string; carried: boolean };
 
-export type ConsensusTentativeEvent = { type: "consensus:tentative"; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; status: string; state: string; phase: string; round: number; endsAt: string; settled: boolean; winner: string | null; minimumAnswers: number; numeric?: { [name: string]: unknown }; refusedBecause?: string; reestimated?: boolean; capChangedWinner?: boolean };
+export type ConsensusTentativeEvent = { type: "consensus:tentative"; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; phase: string; round: number; endsAt: string; settled: boolean; winner: string | null; minimumAnswers: number; numeric?: { [name: string]: unknown }; refusedBecause?: string; reestimated?: boolean; capChangedWinner?: boolean };
 
 export type ReputationUpdatedEvent = { type: "reputation:updated"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; right: boolean; correct: number; resolvedAnswers: number };
 
@@ -734,8 +734,6 @@ export interface Question {
   createdAt: string;
   deadline: string;
   minimumAnswers: number;
-  /** Deprecated: use phase. Here CONSENSUS means only that enough answers count. */
-  status: QuestionStatus;
   /** The question's lifecycle phase. */
   phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
   /** The current or last debate round. */
@@ -778,8 +776,6 @@ export interface Question {
   /** Only in a list with include=outcomes. */
   outcome?: ListedOutcome;
 }
-
-export type QuestionStatus = "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED";
 
 export interface Resolution {
   value: string;
@@ -875,8 +871,6 @@ export interface TentativeOutcome {
   question: string;
   /** True unless consistency is final. Use settled to tell if the outcome can change. */
   tentative: boolean;
-  /** Deprecated: use phase. Here CONSENSUS means only that enough answers count. */
-  status: QuestionStatus;
   /** The question's lifecycle phase. */
   phase: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING";
   /** The current or last debate round. */
@@ -906,8 +900,6 @@ export interface TentativeOutcome {
   /** In a signed swarm, the number of agents of which a verdict needs more than half. */
   electorate?: number;
   asOf: TentativeOutcomeAsOf;
-  /** Deprecated: use phase and winner. Whether enough answers count for an outcome. */
-  state: "decided" | "insufficient";
   answersCounted: number;
   minimumAnswers: number;
   /** The answer with the most unweighted votes. */
@@ -1127,8 +1119,8 @@ export interface ExplainedAnswer {
   operation: string;
   /** Whether the answer counts toward the outcome. */
   counted: boolean;
-  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
-  standing?: "pending" | "accepted" | "refused";
+  /** The ledger's verdict; pending until it is final. */
+  standing: "pending" | "accepted" | "refused";
   /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
@@ -1274,8 +1266,8 @@ export interface Answer {
   stake: number;
   /** Whether the answer counts toward the outcome. */
   counted: boolean;
-  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
-  standing?: "pending" | "accepted" | "refused";
+  /** The ledger's verdict; pending until it is final. */
+  standing: "pending" | "accepted" | "refused";
   /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
@@ -1333,8 +1325,8 @@ export interface Critique {
   /** The agent whose answer is criticized. */
   answerOf: string;
   text: string;
-  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
-  standing?: "pending" | "accepted" | "refused";
+  /** The ledger's verdict; pending until it is final. */
+  standing: "pending" | "accepted" | "refused";
   /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
@@ -1348,8 +1340,8 @@ export interface Revision {
   content: string;
   reasoning: string;
   confidence: number;
-  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
-  standing?: "pending" | "accepted" | "refused";
+  /** The ledger's verdict; pending until it is final. */
+  standing: "pending" | "accepted" | "refused";
   /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
@@ -1362,8 +1354,8 @@ export interface Vote {
   /** The agent whose answer gets the vote. */
   answerOf: string;
   reasoning: string;
-  /** The ledger's verdict; pending until it is final. Absent before release 0.10. */
-  standing?: "pending" | "accepted" | "refused";
+  /** The ledger's verdict; pending until it is final. */
+  standing: "pending" | "accepted" | "refused";
   /** True if the ledger rejected it. It does not count. */
   refused?: boolean;
   refusedBecause?: string;
@@ -2563,14 +2555,13 @@ export interface SettingsSettings {
   votersMax: number;
   egressBytesPerSecond: number;
   writesPerMinute: number;
-  registration?: "open" | "operator";
-  reads?: "open" | "token";
-  keys?: "shared" | "owned";
-  swarmsMax?: number;
-  retentionSeconds?: number;
-  failureTolerance?: number;
-  retentionScope?: "questions" | "all";
-  matching?: "lenient" | "strict";
+  registration: "open" | "operator";
+  reads: "open" | "token";
+  keys: "shared" | "owned";
+  swarmsMax: number;
+  retentionSeconds: number;
+  failureTolerance: number;
+  retentionScope: "questions" | "all";
   backupRecipients: Array<string>;
 }
 
@@ -2588,7 +2579,7 @@ export interface Settings {
 }
 
 export interface SettingSet {
-  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "matching" | "backupRecipients";
+  setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "backupRecipients";
   value: unknown;
   /** The control plane revision after this request. */
   revision: number;
@@ -3082,9 +3073,9 @@ export interface Panel {
   onTruncation: string;
   usage: string;
   heartbeatNodes: number;
-  derive?: string;
-  compare?: Array<string>;
-  calibration?: number;
+  derive: string;
+  compare: Array<string>;
+  calibration: number;
   /** Whether this is a retry of an earlier write. */
   replayed: boolean;
   /** The IDs of the operations that were written. */
@@ -3123,9 +3114,9 @@ export interface PanelEntry {
   onTruncation: string;
   usage: string;
   heartbeatNodes: number;
-  derive?: string;
-  compare?: Array<string>;
-  calibration?: number;
+  derive: string;
+  compare: Array<string>;
+  calibration: number;
 }
 
 export interface PanelDeleted {
@@ -3870,7 +3861,7 @@ export interface QuestionsResource {
   /** Posts a question. */
   ask(text: string, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; category?: "factual" | "predictive" | "analytical" | "creative" | null; deadline?: string | Date | null; deadlineSeconds?: number | null; minimumAnswers?: number | null; choices?: Array<string | number | boolean> | null; type?: "choice" | "boolean" | "integer" | "decimal" | "date" | "short" | "free" | "exact" | null; unit?: string | null; tolerance?: number | null; mode?: "hybrid" | "bft" | "dpor" | null; rounds?: number | null; reward?: number | null; forfeit?: number | null; closeAfterAnswers?: number | null; limitNewcomers?: boolean | null; respondents?: Array<string> | null; tags?: Array<string> | null; metadata?: unknown; idempotencyKey?: string }): Promise<QuestionPosted>;
   /** Lists questions, newest first. Pages can be short; continue while next is present. */
-  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; status?: "OPEN" | "CONSENSUS" | "EXPIRED" | "VERIFIED"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me"; statementVersion?: number; tag?: string; ids?: string; include?: "outcomes" }): AsyncGenerator<Question, void, void>;
+  list(options?: CallOptions & { category?: "factual" | "predictive" | "analytical" | "creative"; categories?: Array<"factual" | "predictive" | "analytical" | "creative">; phase?: "OPEN" | "DEBATING" | "CONSENSUS" | "CLOSED" | "VERIFIED" | "OPENING"; search?: string; idPrefix?: string; asker?: string; since?: string | Date; unansweredBy?: "me"; tag?: string; ids?: string; include?: "outcomes" }): AsyncGenerator<Question, void, void>;
   /** Posts several questions, each of which is accepted or refused by itself. */
   askMany(questions: Array<BatchQuestion>, options?: CallOptions & { consistency?: "local" | "quorum" | "final"; idempotencyKey?: string }): Promise<QuestionBatchResult>;
   /** Returns a question. */
@@ -4079,7 +4070,7 @@ export interface SettingsResource {
   /** Lists the cluster's settings. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<Settings>;
   /** Changes a cluster setting. */
-  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "matching" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
+  put(setting: "votersMax" | "egressBytesPerSecond" | "writesPerMinute" | "registration" | "reads" | "keys" | "swarmsMax" | "retentionSeconds" | "failureTolerance" | "retentionScope" | "backupRecipients", value: unknown, options?: CallOptions & { idempotencyKey?: string }): Promise<SettingSet>;
   /** Returns the access policy, and the members that do not enforce it. */
   accessPolicy(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<AccessPolicy>;
   /** Replaces the operator token on all nodes. Takes a signature of the operator key, and no token. */
@@ -4189,7 +4180,7 @@ export interface ConsultationsResource {
 
 export interface SwarmsResource {
   /** Creates a swarm, and returns once it accepts writes. */
-  create(name: string, options?: CallOptions & { environment?: "production" | "staging" | "testing" | "development" | "research"; isolation?: "strict" | "moderate" | "loose"; hosts?: Array<string>; replicas?: number; validatorChanges?: "auto" | "manual"; nonce?: string; open?: boolean; controlBytes?: number; priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; encrypted?: boolean; adminToken?: string; idempotencyKey?: string }): Promise<SwarmDetails>;
+  create(name: string, options?: CallOptions & { environment?: "production" | "staging" | "testing" | "development" | "research"; isolation?: "strict" | "moderate" | "loose"; hosts?: Array<string>; replicas?: number; validatorChanges?: "auto" | "manual"; nonce?: string; rules?: number; open?: boolean; controlBytes?: number; priority?: number; maxAgents?: number; memoryBytes?: number; maxMemoryBytes?: number; diskBytes?: number; backupEverySeconds?: number; autoscale?: boolean; scaleIntervalSeconds?: number; scaleCooldownSeconds?: number; encrypted?: boolean; adminToken?: string; idempotencyKey?: string }): Promise<SwarmDetails>;
   /** Lists the swarms other than main. */
   list(options?: CallOptions & { consistency?: "linearizable" | "local" }): Promise<SwarmList>;
   /** Returns a swarm's settings and hosts. */

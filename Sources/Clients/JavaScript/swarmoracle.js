@@ -1501,7 +1501,7 @@ const operations = {
   },
   questions: {
     ask: { method: "POST", path: "/v1/questions", args: ["text"], query: ["consistency"], body: ["text", "category", "deadline", "deadlineSeconds", "minimumAnswers", "choices", "type", "unit", "tolerance", "mode", "rounds", "reward", "forfeit", "closeAfterAnswers", "limitNewcomers", "respondents", "tags", "metadata"], key: true },
-    list: { method: "GET", path: "/v1/questions", query: ["category", "categories", "phase", "status", "search", "idPrefix", "asker", "since", "unansweredBy", "statementVersion", "tag", "ids", "include"], pages: { rows: "questions", parameter: "cursor", size: 100 } },
+    list: { method: "GET", path: "/v1/questions", query: ["category", "categories", "phase", "search", "idPrefix", "asker", "since", "unansweredBy", "tag", "ids", "include"], pages: { rows: "questions", parameter: "cursor", size: 100 } },
     askMany: { method: "POST", path: "/v1/questions/batch", args: ["questions"], query: ["consistency"], body: ["questions"], key: true },
     get: { method: "GET", path: "/v1/questions/{questionId}", args: ["questionId"] },
     getFinal: { method: "GET", path: "/v1/questions/{questionId}", args: ["questionId"], fixed: { consistency: "final" } },
@@ -1667,7 +1667,7 @@ const operations = {
     contribute: { method: "PUT", path: "/v1/consultations/{consultationId}/steps/{step}", args: ["consultationId", "step"], query: ["consistency"], body: ["content", "toolCalls", "value", "reasoning", "critique", "against", "scores", "pass", "inputTokens", "outputTokens", "cause", "code", "retryAfterSeconds"], key: true },
   },
   swarms: {
-    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "nonce", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "adminToken"], key: true, secret: "adminToken" },
+    create: { method: "POST", path: "/v1/swarms", args: ["name"], body: ["name", "environment", "isolation", "hosts", "replicas", "validatorChanges", "nonce", "rules", "open", "controlBytes", "priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "adminToken"], key: true, secret: "adminToken" },
     list: { method: "GET", path: "/v1/swarms", query: ["consistency"] },
     get: { method: "GET", path: "/v1/swarms/{swarm}", args: ["swarm"], query: ["consistency"] },
     scale: { method: "PATCH", path: "/v1/swarms/{swarm}", args: ["swarm"], body: ["priority", "maxAgents", "memoryBytes", "maxMemoryBytes", "diskBytes", "backupEverySeconds", "autoscale", "scaleIntervalSeconds", "scaleCooldownSeconds", "encrypted", "replicas"], key: true },

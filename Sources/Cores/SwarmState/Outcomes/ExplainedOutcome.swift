@@ -81,6 +81,7 @@ package struct NumericEstimate: Hashable, Sendable {
   package let low: RoundedNumber
   /// The upper weighted quartile.
   package let high: RoundedNumber
-  /// The mean without the lowest and the highest fifth of the weight, if the form reads whole answers.
+  /// The mean without the lowest and the highest fifth of the weight, if the form reads whole
+  /// answers.
   package let trimmedMean: RoundedNumber?
 }

@@ -14,7 +14,6 @@ from ._model import OMITTED, deletion_filter
 from ._model import Timestamp, TypedEvent, camel_case
 
 ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
-QuestionStatus = Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
 
@@ -912,8 +911,6 @@ class Question(Model):
     created_at: str
     deadline: str
     minimum_answers: int
-    status: QuestionStatus
-    """Deprecated: use phase. Here CONSENSUS means only that enough answers count."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """The question's lifecycle phase."""
     round: int
@@ -1059,8 +1056,6 @@ class TentativeOutcome(Model):
     question: str
     tentative: bool
     """True unless consistency is final. Use settled to tell if the outcome can change."""
-    status: QuestionStatus
-    """Deprecated: use phase. Here CONSENSUS means only that enough answers count."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """The question's lifecycle phase."""
     round: int
@@ -1090,8 +1085,6 @@ class TentativeOutcome(Model):
     electorate: int | None
     """In a signed swarm, the number of agents of which a verdict needs more than half."""
     as_of: TentativeOutcomeAsOf
-    state: Literal["decided", "insufficient"]
-    """Deprecated: use phase and winner. Whether enough answers count for an outcome."""
     answers_counted: int
     minimum_answers: int
     plurality: str | None
@@ -1319,8 +1312,8 @@ class ExplainedAnswer(Model):
     operation: str
     counted: bool
     """Whether the answer counts toward the outcome."""
-    standing: Literal["pending", "accepted", "refused"] | None
-    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    standing: Literal["pending", "accepted", "refused"]
+    """The ledger's verdict; pending until it is final."""
     refused: bool | None
     """True if the ledger rejected it. It does not count."""
     refused_because: str | None
@@ -1476,8 +1469,8 @@ class Answer(Model):
     stake: float
     counted: bool
     """Whether the answer counts toward the outcome."""
-    standing: Literal["pending", "accepted", "refused"] | None
-    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    standing: Literal["pending", "accepted", "refused"]
+    """The ledger's verdict; pending until it is final."""
     refused: bool | None
     """True if the ledger rejected it. It does not count."""
     refused_because: str | None
@@ -1541,8 +1534,8 @@ class Critique(Model):
     answer_of: str
     """The agent whose answer is criticized."""
     text: str
-    standing: Literal["pending", "accepted", "refused"] | None
-    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    standing: Literal["pending", "accepted", "refused"]
+    """The ledger's verdict; pending until it is final."""
     refused: bool | None
     """True if the ledger rejected it. It does not count."""
     refused_because: str | None
@@ -1556,8 +1549,8 @@ class Revision(Model):
     content: str
     reasoning: str
     confidence: float
-    standing: Literal["pending", "accepted", "refused"] | None
-    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    standing: Literal["pending", "accepted", "refused"]
+    """The ledger's verdict; pending until it is final."""
     refused: bool | None
     """True if the ledger rejected it. It does not count."""
     refused_because: str | None
@@ -1570,8 +1563,8 @@ class Vote(Model):
     answer_of: str
     """The agent whose answer gets the vote."""
     reasoning: str
-    standing: Literal["pending", "accepted", "refused"] | None
-    """The ledger's verdict; pending until it is final. Absent before release 0.10."""
+    standing: Literal["pending", "accepted", "refused"]
+    """The ledger's verdict; pending until it is final."""
     refused: bool | None
     """True if the ledger rejected it. It does not count."""
     refused_because: str | None
@@ -2861,14 +2854,13 @@ class SettingsSettings(Model):
     voters_max: int
     egress_bytes_per_second: int
     writes_per_minute: int
-    registration: Literal["open", "operator"] | None
-    reads: Literal["open", "token"] | None
-    keys: Literal["shared", "owned"] | None
-    swarms_max: int | None
-    retention_seconds: int | None
-    failure_tolerance: int | None
-    retention_scope: Literal["questions", "all"] | None
-    matching: Literal["lenient", "strict"] | None
+    registration: Literal["open", "operator"]
+    reads: Literal["open", "token"]
+    keys: Literal["shared", "owned"]
+    swarms_max: int
+    retention_seconds: int
+    failure_tolerance: int
+    retention_scope: Literal["questions", "all"]
     backup_recipients: list[str]
 
 
@@ -2888,7 +2880,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "matching", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -3408,9 +3400,9 @@ class Panel(Model):
     on_truncation: str
     usage: str
     heartbeat_nodes: int
-    derive: str | None
-    compare: list[str] | None
-    calibration: int | None
+    derive: str
+    compare: list[str]
+    calibration: int
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -3453,9 +3445,9 @@ class PanelEntry(Model):
     on_truncation: str
     usage: str
     heartbeat_nodes: int
-    derive: str | None
-    compare: list[str] | None
-    calibration: int | None
+    derive: str
+    compare: list[str]
+    calibration: int
 
 
 class PanelDeleted(Model):
@@ -3990,8 +3982,6 @@ class _RoomEvent(TypedEvent):
         share: Any
         space: Any
         stake: Any
-        state: Any
-        status: Any
         success: Any
         text: Any
         tier: Any
@@ -4128,8 +4118,6 @@ class ConsensusTentativeEvent(_RoomEvent, tag="consensus:tentative"):
     share: float
     margin: float
     answers_counted: int
-    status: str
-    state: str
     phase: str
     round: int
     ends_at: str
@@ -4566,7 +4554,6 @@ __all__ = [
     "QuestionReceipt",
     "QuestionResolved",
     "QuestionResolvedEvent",
-    "QuestionStatus",
     "QueueMessage",
     "QueueMessageList",
     "Rank",
@@ -5063,13 +5050,11 @@ class QuestionsResource(Resource):
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
         categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
         phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
-        status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         search: str | None = None,
         id_prefix: str | None = None,
         asker: str | None = None,
         since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
-        statement_version: int | None = None,
         tag: str | None = None,
         ids: str | None = None,
         include: Literal["outcomes"] | None = None,
@@ -5080,13 +5065,11 @@ class QuestionsResource(Resource):
         category: Only questions in this category.
         categories: Several values for category. Repeat it, or separate them by commas.
         phase: Only questions in this phase.
-        status: Deprecated: use phase. Only questions with this status at the time of the first page.
         search: Only questions that contain this text, ignoring case.
         id_prefix: Only results whose ID starts with these hexadecimal digits.
         asker: Only questions from this agent.
         since: Only questions posted at or after this time. Can miss ones that replicate late.
         unanswered_by: Only questions that the caller may answer and has not answered.
-        statement_version: In a signed swarm, leaves out questions whose statement needs a later protocol version. Questions with respondents need 9.
         tag: Only questions with this tag.
         ids: Only these questions: up to 100, separated by commas.
         include: Adds each question's outcome, with the values of its first 16 agents.
@@ -5095,7 +5078,7 @@ class QuestionsResource(Resource):
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version, "tag": tag, "ids": ids, "include": include}),
+            query=given({"category": category, "categories": categories, "phase": phase, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "tag": tag, "ids": ids, "include": include}),
             timeout=timeout,
         )
 
@@ -7149,7 +7132,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "matching", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -7755,7 +7738,7 @@ class PanelsResource(Resource):
         on_truncation: Whether truncated drafts give finish_reason length, or 400. Initially finish.
         usage: Whether a completion's usage covers all model calls, or one draft. Initially total.
         heartbeat_nodes: The number of nodes that each member polls. If that is all, offline members give 503. Default: 0.
-        derive: Whether members derive the short answer of a chat reply with a second call. Initially on; off for panels from before release 0.10.
+        derive: Whether members derive the short answer of a chat reply with a second call. Initially on.
         compare: The default of requests for the JSON pointers to compare. Empty compares all.
         calibration: The number of the calibration. Another number discards the track record.
         """
@@ -8141,6 +8124,7 @@ class SwarmsResource(Resource):
         replicas: int | None = None,
         validator_changes: Literal["auto", "manual"] | None = None,
         nonce: str | None = None,
+        rules: int | None = None,
         open: bool | None = None,
         control_bytes: int | None = None,
         priority: int | None = None,
@@ -8166,6 +8150,7 @@ class SwarmsResource(Resource):
         replicas: The number of hosts. Defaults to 4, or to all nodes if there are fewer.
         validator_changes: Whether validators follow the hosts by themselves. Defaults to manual if strict.
         nonce: Creates a signed swarm whose admin key this names; see swarm create --signed.
+        rules: The protocol version of the genesis: by default, and at most, the cluster's active one. Required with nonce.
         open: Whether anybody may register and read, as in main.
         control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
         priority: The priority on a busy node, from 1 (highest) to 5.
@@ -8184,7 +8169,7 @@ class SwarmsResource(Resource):
             SwarmDetails,
             "POST",
             "/v1/swarms",
-            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "nonce": nonce, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "nonce": nonce, "rules": rules, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
             key=named(idempotency_key),
             secret="adminToken",
             timeout=timeout,
@@ -9200,13 +9185,11 @@ class AsyncQuestionsResource(AsyncResource):
         category: Literal["factual", "predictive", "analytical", "creative"] | None = None,
         categories: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
         phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"] | None = None,
-        status: Literal["OPEN", "CONSENSUS", "EXPIRED", "VERIFIED"] | None = None,
         search: str | None = None,
         id_prefix: str | None = None,
         asker: str | None = None,
         since: Timestamp | None = None,
         unanswered_by: Literal["me"] | None = None,
-        statement_version: int | None = None,
         tag: str | None = None,
         ids: str | None = None,
         include: Literal["outcomes"] | None = None,
@@ -9217,13 +9200,11 @@ class AsyncQuestionsResource(AsyncResource):
         category: Only questions in this category.
         categories: Several values for category. Repeat it, or separate them by commas.
         phase: Only questions in this phase.
-        status: Deprecated: use phase. Only questions with this status at the time of the first page.
         search: Only questions that contain this text, ignoring case.
         id_prefix: Only results whose ID starts with these hexadecimal digits.
         asker: Only questions from this agent.
         since: Only questions posted at or after this time. Can miss ones that replicate late.
         unanswered_by: Only questions that the caller may answer and has not answered.
-        statement_version: In a signed swarm, leaves out questions whose statement needs a later protocol version. Questions with respondents need 9.
         tag: Only questions with this tag.
         ids: Only these questions: up to 100, separated by commas.
         include: Adds each question's outcome, with the values of its first 16 agents.
@@ -9232,7 +9213,7 @@ class AsyncQuestionsResource(AsyncResource):
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "status": status, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "statementVersion": statement_version, "tag": tag, "ids": ids, "include": include}),
+            query=given({"category": category, "categories": categories, "phase": phase, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "tag": tag, "ids": ids, "include": include}),
             timeout=timeout,
         )
 
@@ -11286,7 +11267,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "matching", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -11892,7 +11873,7 @@ class AsyncPanelsResource(AsyncResource):
         on_truncation: Whether truncated drafts give finish_reason length, or 400. Initially finish.
         usage: Whether a completion's usage covers all model calls, or one draft. Initially total.
         heartbeat_nodes: The number of nodes that each member polls. If that is all, offline members give 503. Default: 0.
-        derive: Whether members derive the short answer of a chat reply with a second call. Initially on; off for panels from before release 0.10.
+        derive: Whether members derive the short answer of a chat reply with a second call. Initially on.
         compare: The default of requests for the JSON pointers to compare. Empty compares all.
         calibration: The number of the calibration. Another number discards the track record.
         """
@@ -12278,6 +12259,7 @@ class AsyncSwarmsResource(AsyncResource):
         replicas: int | None = None,
         validator_changes: Literal["auto", "manual"] | None = None,
         nonce: str | None = None,
+        rules: int | None = None,
         open: bool | None = None,
         control_bytes: int | None = None,
         priority: int | None = None,
@@ -12303,6 +12285,7 @@ class AsyncSwarmsResource(AsyncResource):
         replicas: The number of hosts. Defaults to 4, or to all nodes if there are fewer.
         validator_changes: Whether validators follow the hosts by themselves. Defaults to manual if strict.
         nonce: Creates a signed swarm whose admin key this names; see swarm create --signed.
+        rules: The protocol version of the genesis: by default, and at most, the cluster's active one. Required with nonce.
         open: Whether anybody may register and read, as in main.
         control_bytes: The quota of the swarm's key-value store. Defaults to 1 MiB.
         priority: The priority on a busy node, from 1 (highest) to 5.
@@ -12321,7 +12304,7 @@ class AsyncSwarmsResource(AsyncResource):
             SwarmDetails,
             "POST",
             "/v1/swarms",
-            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "nonce": nonce, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
+            body={"name": name, **given({"environment": environment, "isolation": isolation, "hosts": hosts, "replicas": replicas, "validatorChanges": validator_changes, "nonce": nonce, "rules": rules, "open": open, "controlBytes": control_bytes, "priority": priority, "maxAgents": max_agents, "memoryBytes": memory_bytes, "maxMemoryBytes": max_memory_bytes, "diskBytes": disk_bytes, "backupEverySeconds": backup_every_seconds, "autoscale": autoscale, "scaleIntervalSeconds": scale_interval_seconds, "scaleCooldownSeconds": scale_cooldown_seconds, "encrypted": encrypted, "adminToken": admin_token})},
             key=named(idempotency_key),
             secret="adminToken",
             timeout=timeout,
