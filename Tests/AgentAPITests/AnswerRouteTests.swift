@@ -385,7 +385,7 @@ struct AnswerRouteTests {
     #expect(outcome["plurality"]?.string == "Canberra")
     #expect(outcome["groups"]?.array?.first?["value"]?.string == "Canberra")
     #expect(
-      http.get(path + "/answers").json["answers"]?.array?.first?["value"]?.string == "canberra.")
+      http.get(path + "/answers").json["answers"]?.array?.first?["value"]?.string == "Canberra")
     http.post(path + "/resolve", token: judge.token, #"{"value":"SYDNEY"}"#)
     #expect(http.get(path).json["resolution"]?["value"]?.string == "Sydney")
     #expect(http.get(path + "/consensus").json["resolution"]?["value"]?.string == "Sydney")

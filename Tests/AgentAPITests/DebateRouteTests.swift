@@ -117,7 +117,7 @@ struct DebateRouteTests {
 
   @Test func `a vote applies to the target agent's latest revision`() throws {
     try startRound()
-    let key = { (text: String) in AnswerFormat(.short).key(of: text) }
+    let key = { (text: String) in AnswerFormat(.short).lenient.key(of: text) }
     for (round, value) in [(1, "feathers"), (2, "neither")] as [(UInt8, String)] {
       try setPhase(.debating, round: round)
       if round == 2 { #expect(submit("revisions", #"{"value":"neither"}"#, by: eve).status == 201) }

@@ -219,14 +219,14 @@ struct LeaseLockRouteTests {
     #expect(try #require(sent.reply).status == 404)
   }
 
-  @Test func `two waiting requests on one lease complete together`() throws {
+  @Test func `two waiting requests on one lease time out apart, and acquire together`() throws {
     let first = grant()
     let second = grant()
     _ = acquire(first)
     let sent = [500, 9_000].map { startAcquiring(second, wait: $0) }
     http.node.advance(milliseconds: 500)
-    #expect(sent.compactMap { $0.reply?.status } == [409, 409])
-    let again = [9_000, 9_000].map { startAcquiring(second, wait: $0) }
+    #expect(sent.map { $0.reply?.status } == [409, nil])
+    let again = [sent[1], startAcquiring(second, wait: 9_000)]
     http.node.apply(.releaseLock(name: try lock(), lease: try id(first)))
     #expect(again.compactMap { $0.reply?.status } == [200, 200])
   }

@@ -58,7 +58,9 @@ struct OneRuleSetTests {
         headers: [HTTPField("Idempotency-Key", "the-same-key")])
     }
     let id = try #require(ask(origin).json["id"]?.string)
-    let http = TestClient()
+    let http = TestClient(over: TestNode(finalizes: true), finality: true)
+    http.finality.servesAllRows = true
+    let answerer = http.register("Ada")
     http.node.receive(
       origin.node.calls.submitted.joined().map { operation in
         guard case .ask(var posting) = operation else { return operation }
@@ -75,7 +77,8 @@ struct OneRuleSetTests {
 
     let path = "/v1/questions/\(id)"
     func write(_ suffix: String, _ body: String) -> Bool? {
-      let reply = http.post(path + suffix, token: judge.token, body)
+      let author = suffix == "/answers" ? answerer : judge
+      let reply = http.post(path + suffix, token: author.token, body)
       #expect(reply.status == 201, "\(reply.text)")
       return http.get(path + "/answers").json["answers"]?.array?.first?["correct"]?.bool
     }
@@ -89,13 +92,18 @@ struct OneRuleSetTests {
 
   /// Returns a panel that the ledger has created under protocol version 8, without settings.
   private func storedPanel(upgradedTo version: UInt16) throws -> PanelFixture {
+    let origin = try PanelFixture()
+    let stored = origin.fixture.http.node.calls.submitted.joined().filter {
+      switch $0 {
+      case .register, .panel: true
+      default: false
+      }
+    }
     let node = TestNode(finalizes: true, protocolVersion: 8)
-    node.replayedVersion = version
-    let panel = PanelFixture(try MemoryFixture(over: node))
     node.control.protocolVersion = version
-    node.replayedVersion = nil
-    node.advance(milliseconds: 2_000)
-    node.settle()
+    node.receive(Array(stored))
+    node.advance(milliseconds: 5_000)
+    let panel = PanelFixture(try MemoryFixture(over: node, ada: origin.fixture.ada))
     #expect(panel.fixture.must(.get, "/v1/ledger/head")["rules"] == .number(version))
     #expect(node.finalSummary.panels.comparisons["swarm"] == nil)
     return panel
@@ -105,10 +113,15 @@ struct OneRuleSetTests {
     panel.fixture.must(.get, path + "/steps/0", token: panel.members[0].token)["derive"] != nil
   }
 
-  /// Returns the number of members that agree, if two of them do so only by a guess.
-  private func agreeing(_ path: String, in panel: PanelFixture) -> Int64? {
-    panel.replyAll(path, "Yes", "Yes, it is 90 days.", "Yes, it is 14 days.")
-    return panel.fixture.must(.get, path)["agreeing"]?.integer
+  /// Checks that drafts decide a consultation if they agree, but not if that takes a guess.
+  private func expectStrictness(of panel: PanelFixture) {
+    func agreeing(_ second: JSONValue, _ third: JSONValue) -> Int64? {
+      let path = panel.ask(Self.request)
+      panel.replyAll(path, "Yes", second, third)
+      return panel.fixture.must(.get, path)["agreeing"]?.integer
+    }
+    #expect(agreeing("Yes, there is.", "yes") == 3)
+    #expect(agreeing("Yes, it is 90 days.", "Yes, it is 14 days.") == 0)
   }
 
   private static let request: JSONValue = [
@@ -124,7 +137,7 @@ struct OneRuleSetTests {
     #expect(panel.fixture.must(.get, "/v1/panels/swarm")["derive"] == "on")
     let path = panel.ask(Self.request)
     #expect(derives(path, in: panel))
-    #expect(agreeing(path, in: panel) == 1)
+    expectStrictness(of: panel)
     panel.configure(["compare": ["/verdict"]])
     #expect(panel.fixture.must(.get, "/v1/panels/swarm")["derive"] == "on")
   }
@@ -134,7 +147,7 @@ struct OneRuleSetTests {
     panel.configure(["derive": "off"])
     let path = panel.ask(Self.request)
     #expect(!derives(path, in: panel))
-    #expect(agreeing(path, in: panel) == 1)
+    expectStrictness(of: panel)
   }
 
   @Test func `an open consultation derives values only if it did when it was asked`() throws {

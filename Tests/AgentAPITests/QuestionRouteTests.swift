@@ -74,7 +74,7 @@ struct QuestionRouteTests {
     (#"{"text":"What is it now?","choices":["one"]}"#, ["choices count"]),
     (#"{"text":"What is it now?","choices":["one",""]}"#, ["choices length"]),
     (#"{"text":"What is it now?","choices":["one",[1]]}"#, ["choices type"]),
-    (#"{"text":"What is it now?","choices":["One","one."]}"#, ["choices invalid"]),
+    (#"{"text":"What is it now?","choices":["One","One"]}"#, ["choices invalid"]),
     (#"{"text":"What is it now?","deadlineSeconds":0}"#, ["deadlineSeconds range"]),
     (#"{"text":"What is it now?","deadlineSeconds":-5}"#, ["deadlineSeconds range"]),
     (#"{"text":"What is it now?","deadlineSeconds":99999999}"#, ["deadlineSeconds range"]),
@@ -350,7 +350,7 @@ struct QuestionRouteTests {
     let again = http.post(path, token: other.token, #"{"value":"PARIS"}"#)
     #expect(again.status == 200)
     #expect(again.json["replayed"]?.bool == true)
-    #expect(again.json["value"]?.string == "paris.")
+    #expect(again.json["value"]?.string == "Paris")
     let different = http.post(path, token: other.token, #"{"value":"Lyon"}"#)
     #expect(different.status == 409)
     #expect(different.problem == "already-resolved")

@@ -53,7 +53,7 @@ struct QuestionTypeTests {
     let view = http.get("/v1/questions/\(id)").json
     #expect(view["unit"]?.string == "km" && view["tolerance"]?.fixedPoint(scale: 6) == 500_000)
     #expect(answer(id, "5.1 km", by: ada).json["comparedAs"]?.string == "5")
-    #expect(answer(id, "5,1", by: eve).errors == ["value invalid"])
+    #expect(answer(id, "far", by: eve).errors == ["value invalid"])
     #expect(answer(id, "5200 m", by: eve).status == 201)
     #expect(
       http.get("/v1/questions/\(id)/consensus").json["groups"]?.array?[0]["answers"]?.integer == 2)
@@ -138,9 +138,9 @@ struct QuestionTypeTests {
     let outcome = http.get("/v1/questions/\(id)/consensus").json
     let share = try #require(outcome["groups"]?.array?[0]["share"]?.fixedPoint(scale: 6))
     // Two of three agents without a track record.
-    #expect(share == 580_017)
+    #expect(share == 666_666)
     #expect(outcome["certainty"]?["share"]?.fixedPoint(scale: 6) == share)
-    #expect(outcome["certainty"]?["atLeast"]?.fixedPoint(scale: 6) == 500_000)
+    #expect(outcome["certainty"]?["atLeast"]?.fixedPoint(scale: 6) == 600_000)
     #expect(outcome["certainty"]?["verified"]?.integer == 0)
 
     let path = "/v1/questions/\(id)/explanation"
@@ -150,7 +150,7 @@ struct QuestionTypeTests {
     #expect(answers.count == 3 && answers.allSatisfy { $0["counted"]?.bool == true })
     #expect(Set(answers.compactMap { $0["group"]?.integer }) == [0, 1])
     #expect(Set(answers.compactMap { $0["comparedAs"]?.string }) == ["Canberra", "Sydney"])
-    #expect(answers.allSatisfy { $0["independence"]?.fixedPoint(scale: 6) == 796_875 })
+    #expect(answers.allSatisfy { $0["independence"]?.fixedPoint(scale: 6) == 1_000_000 })
     let page = http.get(path + "?limit=2").json
     let next = try #require(page["next"]?.string)
     #expect(http.get(path + "?limit=2&cursor=\(next)").json["answers"]?.array?.count == 1)

@@ -20,11 +20,12 @@ final class MemoryFixture {
     try self.init(over: TestNode(finalizes: finalizes, protocolVersion: protocolVersion))
   }
 
-  init(over node: TestNode) throws {
+  /// Registers Bob, and Ada unless the node has her already.
+  init(over node: TestNode, ada registered: TestClient.Agent? = nil) throws {
     http = TestClient(over: node, finality: true)
     memories = try LocalMemories(http.node)
     http.api.service.shared.memories = memories
-    ada = http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
+    ada = registered ?? http.register("Ada", capabilities: #"["ask","answer","resolve"]"#)
     bob = http.register("Bob")
   }
 
