@@ -129,12 +129,12 @@ import Testing
   }
 
   @Test func `names the members that block the latest protocol version`() throws {
-    func blocker(active: UInt16) throws -> String? {
+    func blocker(active: UInt16, outdated: UInt16 = ProtocolVersion.floor) throws -> String? {
       let control = Responses.control([
         "rules": Responses.rules(active: active),
         "view": [
           Responses.liveness("1"),
-          Responses.liveness("2", ["rules": .number(ProtocolVersion.floor)]),
+          Responses.liveness("2", ["rules": .number(outdated)]),
           Responses.liveness("3", ["rules": .integer(0)]),
           Responses.liveness("4", ["rules": .integer(0), "state": "removed"]),
         ],
@@ -153,6 +153,8 @@ import Testing
         + "(release \(ProtocolVersion.floorRelease)), node-3 (version unknown): upgrade, start or "
         + "remove these nodes")
     #expect(try blocker(active: ProtocolVersion.latest) == nil)
+    let refused = ProtocolVersion.floor - 1
+    #expect(try blocker(active: refused, outdated: refused) == nil)
   }
 
   @Test func `lists the nodes' health conditions without duplicates`() throws {

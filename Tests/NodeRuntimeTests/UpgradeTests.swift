@@ -86,6 +86,9 @@ struct UpgradeTests {
     let requirement = "this cluster requires swarmoracle \(ProtocolVersion.latestRelease) or later"
     #expect(nodes[0].line(containing: "a peer's version is too old", requirement) != nil)
     #expect(nodes[1].line(containing: requirement) != nil)
+    try swarm.eventually("the refusal is a health condition") {
+      try reason(of: "old-members", swarm, 1)?.contains(requirement) ?? false
+    }
   }
 
   @Test func `a peer below the floor is refused, and both nodes say what to do`() throws {

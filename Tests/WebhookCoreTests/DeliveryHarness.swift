@@ -10,7 +10,7 @@ struct DeliveryHarness {
   static let id = WebhookID(high: 0, low: 1)
 
   var random: Xoshiro256
-  private(set) var state = ControlState(protocolVersion: WebhookSpec.protocolVersion)
+  private(set) var state = ControlState(protocolVersion: ProtocolVersion.latest)
   private var index: UInt64 = 0
   var milliseconds: UInt64 = 1_000_000
   /// Whether a cursor follows each event; always true for the last.

@@ -10,12 +10,14 @@ enum JoinCredential {
   case invitation(Invitation)
   case token(JoinToken)
 
+  /// The start of a join token of any version, so that `JoinToken` can say what is wrong with it.
+  private static let tokenStart = "sot"
   /// The largest archive that is read from standard input, which is held in memory.
   private static let inputBytesMax = 256 << 20
 
   /// Reads a file, standard input for `-`, or a join token itself.
   init(_ argument: String) throws {
-    if argument.hasPrefix(JoinToken.prefix), !Files.exists(argument) {
+    if argument.hasPrefix(Self.tokenStart), argument.contains("_"), !Files.exists(argument) {
       self = .token(try JoinToken(text: argument))
     } else if argument == "-" {
       let bytes = try Files.read(.standardInput, limit: Self.inputBytesMax)
@@ -31,7 +33,7 @@ enum JoinCredential {
     let text = TextDecoder.text(bytes)
     let trimmed = String(decoding: text, as: UTF8.self).trimmed
     guard !trimmed.isEmpty else { throw ConfigurationError(source: source, reason: "it is empty") }
-    if trimmed.hasPrefix("sot") {
+    if trimmed.hasPrefix(Self.tokenStart) {
       self = .token(try JoinToken(text: String(trimmed)))
     } else if trimmed.contains("{"), !text.contains(0) {
       self = .invitation(try Invitation(json: text, source: source))

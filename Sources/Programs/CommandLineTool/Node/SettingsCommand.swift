@@ -99,10 +99,14 @@ enum SettingsCommand {
 
   /// Parses one of the setting's enumerated values, or a number.
   private static func scalar(_ text: String, of name: String) throws -> JSONValue {
-    let setting = ControlSetting.allCases.first { $0.name == name }
+    // The node decides whether it has such a setting.
+    guard let setting = ControlSetting(name: name) else {
+      return Int(text).map { .number($0) } ?? .string(text)
+    }
     if setting == .retentionSeconds { return .number(try RetentionPreview.seconds(text)) }
-    guard let choices = setting?.valueNames else {
-      if let range = setting?.range, Int(text) == nil {
+    guard let choices = setting.valueNames else {
+      if Int(text) == nil {
+        let range = setting.range
         return .number(
           try ArgumentList.integer(text, "VALUE", in: Int(range.lowerBound)...Int(range.upperBound))
         )

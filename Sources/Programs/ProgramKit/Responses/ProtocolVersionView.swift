@@ -22,9 +22,11 @@ package struct ProtocolVersionView: Hashable, Sendable {
   }
 
   /// Describes for operators what blocks a higher version, or returns `nil` if nothing does.
-  /// `names` maps node ids to names.
+  /// Members below the floor are refused, which the nodes report with the remedy. `names` maps node
+  /// ids to names.
   package func blocker(_ names: [String: String]) -> String? {
-    guard active < supported, !outdatedMembers.isEmpty else { return nil }
+    let hasRefused = outdatedMembers.values.contains { (1..<ProtocolVersion.floor).contains($0) }
+    guard active < supported, !outdatedMembers.isEmpty, !hasRefused else { return nil }
     let list = outdatedMembers.map { id, version in
       "\(names[id] ?? "node \(id.prefix(8))") (\(Self.release(supporting: version)))"
     }

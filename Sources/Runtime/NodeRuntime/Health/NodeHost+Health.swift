@@ -171,12 +171,11 @@ extension NodeHost {
       $0.state != .removed && $0.attributes.protocolVersion < ProtocolVersion.latest
     }
     // The version of a member that has not been heard from is 0.
-    let refused = older.filter {
-      (1..<ProtocolVersion.floor).contains($0.attributes.protocolVersion)
-    }
-    guard refused.isEmpty else {
+    let required = core.control.requiredVersion
+    let refused = older.filter { (1..<required).contains($0.attributes.protocolVersion) }
+    if let oldest = refused.map(\.attributes.protocolVersion).min() {
       return "\(NodeHost.list(refused.map(\.node.key.short))) cannot connect, because "
-        + PeerLinks.belowFloorAdvice
+        + PeerLinks.refusal(ofVersion: oldest)
     }
     guard main.protocolVersion < ProtocolVersion.latest, !older.isEmpty else { return nil }
     let names = older.map { member in

@@ -241,11 +241,16 @@ final class PeerLinks: PeerNetwork {
     reject("rejected a frame", id, "a non-member may only request to join")
   }
 
-  /// The reason why a peer below the floor is refused, and the remedy. The peer receives at most 77
-  /// bytes of it.
-  static let belowFloorAdvice =
-    "\(ProtocolVersion.latestRelease) refuses releases before \(ProtocolVersion.floorRelease): "
-    + "stop all nodes, install \(ProtocolVersion.latestRelease), start them"
+  /// Returns the reason why a peer's version is refused, and the remedy. The peer receives at most
+  /// 77 bytes of it.
+  static func refusal(ofVersion version: UInt16) -> String {
+    let release = ProtocolVersion.latestRelease
+    guard version < ProtocolVersion.floor else {
+      return "this cluster requires swarmoracle \(release) or later"
+    }
+    return "\(release) refuses releases before \(ProtocolVersion.floorRelease): stop all nodes, "
+      + "install \(release), start them"
+  }
 
   /// Disconnects a peer that supports less than the floor or the active protocol version. It keeps
   /// redialling, so this node logs that once a minute; the peer logs it each time.
@@ -253,9 +258,7 @@ final class PeerLinks: PeerNetwork {
     let index = Int(peer.value)
     guard let connection = peers[index].connection else { return }
     let release = ProtocolVersion.requiredRelease(under: node.core.control.requiredVersion)
-    let reason =
-      peerVersion < ProtocolVersion.floor
-      ? Self.belowFloorAdvice : "this cluster requires swarmoracle \(release) or later"
+    let reason = Self.refusal(ofVersion: peerVersion)
     let now = moment.instant
     if peers[index].outdatedLoggedAt.map({ now.since($0) >= .seconds(60) }) ?? true {
       peers[index].outdatedLoggedAt = now

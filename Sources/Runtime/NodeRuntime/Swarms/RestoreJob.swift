@@ -166,7 +166,7 @@ final class RestoreJob {
       releaseDirectory()
       fleet.node.main.wait(for: .request, until: fleet.node.moment.instant + .seconds(300)) {
         [fleet] in
-        fleet.swarm(number).flatMap { $0.servingAPI == nil ? nil : $0.record }
+        fleet.swarm(number).flatMap { Self.isRestored($0) ? $0.record : nil }
       } completion: { [self] in
         guard let swarm = $0 else {
           return finish(StartError("the swarm is not open yet; see swarm health"))
@@ -174,6 +174,13 @@ final class RestoreJob {
         link(restore.original, to: swarm)
       }
     }
+  }
+
+  /// Whether a restored swarm is as ready as this host alone can make it. One of several validators
+  /// cannot raise the protocol version before the others have restored too.
+  private static func isRestored(_ tenant: Tenant) -> Bool {
+    let isSoleValidator = tenant.record.genesis.validators.count == 1
+    return tenant.servingAPI != nil && (tenant.swarm.hasReachedFloor || !isSoleValidator)
   }
 
   /// Restores peerings and messages. A copy gets neither: its peers agreed to the original.
