@@ -45,7 +45,8 @@ import Testing
   }
 
   @Test func `involves no all-to-all messaging`() throws {
-    let (verdict, counts) = try run("clients 1 rate 2/s patient", seconds: 10, nodes: 24)
+    // Long enough that the handshakes of all pairs do not dominate.
+    let (verdict, counts) = try run("clients 1 rate 2/s patient", seconds: 20, nodes: 24)
     let writes = UInt64(verdict.writes.submitted)
     #expect(writes > 10)
     // All-to-all would be 23 messages per node.
