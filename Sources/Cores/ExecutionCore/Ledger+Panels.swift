@@ -116,7 +116,8 @@ extension Ledger {
       return .limitReached
     }
     let isNew = summary.panels.panels[panel.name] == nil
-    if panel.comparison != nil || isNew && classifiesRequests {
+    let storesDefaults = isNew && classifiesRequests
+    if panel.comparison != nil || storesDefaults {
       configure(panel.name, with: panel.comparison ?? PanelComparison())
     }
     summary.updatePanels { $0.define(panel.stored) }

@@ -43,7 +43,8 @@ extension ControlState {
   /// open messages and stubs of its peers. That of `main`, for `nil`, has stubs of all swarms.
   package func archived(for number: SwarmNumber?) -> ControlState {
     var part = number == nil ? self : emptied(founders: founders)
-    (part.revision, part.appliedIndex) = (revision, appliedIndex)
+    part.revision = revision
+    part.appliedIndex = appliedIndex
     (part.swarmTable, part.scopes, part.queue) = (ChunkedMap(), ChunkedMap(), MessageQueue())
     let subject = number.flatMap(swarm)
     for var stub in swarms {

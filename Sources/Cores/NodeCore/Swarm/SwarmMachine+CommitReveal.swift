@@ -98,7 +98,8 @@ extension SwarmMachine {
     // that this node is catching up on. In that case the question may have been erased since.
     let isCurrent = finality?.isCurrent ?? true
     let mustWait = { [isChainAtFloor] (lifecycle: QuestionLifecycle) in
-      !isChainAtFloor || !isCurrent && lifecycle.ends < now.wallMilliseconds
+      let isInDoubt = !isCurrent && lifecycle.ends < now.wallMilliseconds
+      return isInDoubt || !isChainAtFloor
     }
     batch.released += escrows.applyPhases(phases, at: now.instant, deferring: mustWait)
     for (question, lifecycle) in phases.inProgress where lifecycle.phase == .opening {
@@ -115,7 +116,7 @@ extension SwarmMachine {
 
   /// Applies the phases again once the node has caught up, and the chain has reached the floor.
   mutating func resumeReveals(at now: Moment) {
-    guard areRevealsDeferred, isChainAtFloor, finality?.isCurrent == true else { return }
+    guard areRevealsDeferred, isChainAtFloor, finality?.isCurrent ?? false else { return }
     applyPhases(settlement.phases, at: now)
   }
 

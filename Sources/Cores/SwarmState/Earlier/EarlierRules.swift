@@ -30,7 +30,8 @@ extension LiveTables {
   /// question beside a number counts as a guess. That can only withhold a consensus.
   func matchesStrictly(_ posted: QuestionEntry.Posting) -> Bool {
     guard let terms = posted.terms, let policy = terms.policy else { return false }
-    return policy.isStrict || protocolVersion >= 10 && terms.form.readsWholeAnswer
+    let isStrictByVersion = protocolVersion >= 10 && terms.form.readsWholeAnswer
+    return policy.isStrict || isStrictByVersion
   }
 
   /// Returns the stamps of a record's retained writes from before copies kept their origin.

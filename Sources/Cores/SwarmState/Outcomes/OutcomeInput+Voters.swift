@@ -47,7 +47,10 @@ extension OutcomeInput {
   }
 
   /// Whether confusion matrices exist: only for questions whose choices recur.
-  var hasTables: Bool { posted.terms?.isRecurring == true && posted.list != nil }
+  var hasTables: Bool {
+    guard let terms = posted.terms else { return false }
+    return terms.isRecurring && posted.list != nil
+  }
 
   func choice(of key: AnswerKey) -> Int {
     guard let choice = posted.choiceKeys.firstIndex(of: key) else {
