@@ -23,7 +23,7 @@ struct QueryScopeTests {
       Query<QuestionRow>.question(question).statement,
       Query.questionsBeforeDeadline(at: 0, among: 9).statement,
       Query<QuestionID>.questions(in: 0..<9).statement,
-      Query.asks(since: HybridTime(raw: 0), dueFrom: 0, after: nil, limit: 9).statement,
+      Query.asks(since: HybridTime(raw: 0), after: nil, limit: 9).statement,
       Query.categoryTotals(in: 0..<9, without: ExcludedRows()).statement,
     ]
   }

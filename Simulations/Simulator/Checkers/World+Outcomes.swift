@@ -51,11 +51,7 @@ extension World {
         corrected.resolution = nil
       }
     }
-    guard
-      let lifecycle = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
-    else {
-      return nil
-    }
+    let lifecycle = summary.questions.lifecycle(of: corrected, at: node.wallMilliseconds(at: now))
     guard summary.questions.hasDecision(on: question) else {
       return (lifecycle.phase, summary.leader(of: corrected, computed: nil))
     }
@@ -92,5 +88,21 @@ extension World {
       }
     }
     return nil
+  }
+}
+
+extension QuestionSummary {
+  /// Returns the lifecycle that the ledger would have at a time, in Unix milliseconds, if it held
+  /// exactly the answers that gave `outcome`.
+  func lifecycle(at milliseconds: UInt64, outcome: TentativeOutcome) -> QuestionLifecycle {
+    var lifecycle = QuestionLifecycle(
+      askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
+    if let resolution {
+      lifecycle.verify(resolution.key)
+    } else if milliseconds > lifecycle.ends {
+      lifecycle.end(
+        at: milliseconds, with: hasEnoughAnswers ? outcome : nil, under: ProtocolVersion.latest)
+    }
+    return lifecycle
   }
 }

@@ -10,7 +10,7 @@
 ///
 /// Only this type implements these rules. The answer API, the live tables and the ledger all use it
 /// and differ only in their inputs: the first two use their node's operations and cluster time, the
-/// ledger uses the operations of final blocks and block time.
+/// ledger uses the operations of final blocks and block time. Only the ledger ends a question.
 ///
 /// Invariants, except in blocks that `debatesAutomatically(under:)`:
 /// - **L1** An answer counts if it is stamped before the ground truth and not after the deadline; a
@@ -26,9 +26,6 @@ package struct QuestionLifecycle: Hashable, Sendable {
   /// The delay in milliseconds between a question's deadline and the block that ends it, which lets
   /// timely answers become final.
   package static let gracePeriod: UInt64 = 500
-  /// The maximum duration of reveals and debate after the deadline, in milliseconds, provided that
-  /// blocks keep being finalized.
-  package static let overtimeMax = revealTimeout + 4 * windowMax
 
   package private(set) var phase: QuestionPhase
   /// The number of debate rounds started.

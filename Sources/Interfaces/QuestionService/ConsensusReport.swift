@@ -39,9 +39,11 @@ package struct ConsensusReport {
 
   var winner: String? { verdict?.conclusiveAnswer ?? text(of: statistics.winner) }
 
-  /// The ground truth, or else the consensus.
+  /// The ground truth, or else the consensus, of a settled question.
   var answer: String? {
-    question.resolutionView?.value ?? (progress.lifecycle.phase == .consensus ? winner : nil)
+    // The ledger may yet accept another ground truth than this node's.
+    guard progress.isSettled else { return nil }
+    return question.resolutionView?.value ?? (progress.lifecycle.phase == .consensus ? winner : nil)
   }
 
   /// Returns the text of a group.
@@ -173,9 +175,7 @@ extension QuestionHandler {
       of: question, computed: explained.outcome.outcome.winner)
     var statistics = explained.summary(including: leader)
     statistics.winner = leader
-    let progress = try questions.progress(of: [question], at: decided.milliseconds) { _ in
-      explained.outcome.outcome
-    }
+    let progress = try questions.progress(of: [question], at: decided.milliseconds)
     return try progress.map { [statistics] states in
       let isRefused = states[0].refusal != nil
       return ConsensusReport(

@@ -50,9 +50,10 @@ private struct AgentValue: DescribedObject {
 extension Property {
   /// The field `answer` of an outcome, which is absent until there is one.
   static func answer(_ text: @escaping @Sendable (Root) -> String?) -> Property {
-    Property(optional: "answer", note: "The answer to use: the ground truth, else the consensus.") {
-      text($0)
-    }
+    Property(
+      optional: "answer",
+      note: "The answer to use, once the question is settled: the ground truth, else the consensus."
+    ) { text($0) }
   }
 }
 

@@ -8,6 +8,17 @@ internal import Records
 package import ServiceKit
 internal import SwarmState
 
+extension TypedEndpoint<QuestionHandler, ConsensusRequest, ConsensusView> {
+  package static let getConsensus = TypedEndpoint(QuestionHandler.getConsensus) {
+    Endpoint(
+      "getConsensus",
+      .init(.get, "/v1/questions/{questionId}/consensus", sdk: "questions.consensus"),
+      "Returns a question's tentative or final outcome, optionally once it is settled.", .open,
+      .nodeOrLedger, policy: .read(of: .swarm),
+      problems: [.notFound, .notReady, .overloaded, .storageFailed], $0)
+  }
+}
+
 /// The outcome of a question on a default read.
 package struct TentativeView: DescribedObject {
   let report: ConsensusReport

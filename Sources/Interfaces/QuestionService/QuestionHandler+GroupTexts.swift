@@ -22,7 +22,7 @@ extension QuestionHandler {
     return try texts(of: groups, to: summary, areFinal: isStored).then { texts throws(APIProblem) in
       // Uses the same spelling as a final read.
       let isSettledConsensus =
-        !isStored && report.progress.lifecycle.phase == .consensus && report.progress.isSettled
+        !isStored && report.progress.lifecycle.phase == .consensus
       let finalWinner = Deferred<String?>.attempt { () throws(APIProblem) in
         isSettledConsensus ? try getFinalOutcome(of: summary.question).map(\.winner) : .now(nil)
       }

@@ -26,25 +26,7 @@ extension QuestionProgress {
 
 /// The phases of questions, as lists and writes need them.
 extension QuestionHandler {
-  /// Returns the progress of several questions, in order, computing outcomes where needed.
-  func computeProgress(_ summaries: [QuestionSummary]) throws(APIProblem) -> Deferred<
-    [QuestionProgress]
-  > {
-    let now = backend.wallMilliseconds
-    let undecided = summaries.filter { questions.needsOutcome($0, at: now) }
-    return try outcomes(of: undecided).then { snapshots throws(APIProblem) in
-      let outcomes = Dictionary(zip(undecided.map(\.question), snapshots.map(\.explained))) { $1 }
-      let current = summaries.map { summary in
-        // The ledger may have settled it meanwhile.
-        guard questions.isSettled(summary.question) else { return summary }
-        return questions.summary(of: summary.question) ?? summary
-      }
-      return try questions.progress(of: current, at: now) { outcomes[$0]?.outcome.outcome }
-    }
-  }
-
-  /// Whether a question may match a list's filter, as far as is known without computing its
-  /// outcome.
+  /// Whether a question may match a list's filter, as far as is known without the ledger's rows.
   func mayList(_ question: QuestionSummary, _ filter: QuestionConditions) -> Bool {
     if let agent = filter.unansweredBy, let terms = question.terms, !terms.admits(agent) {
       return false
@@ -52,13 +34,13 @@ extension QuestionHandler {
     if let tag = filter.tag, !(question.terms?.labels?.has(tag) ?? false) { return false }
     guard let phase = filter.phase else { return true }
     let now = backend.wallMilliseconds
-    let isPossible =
-      questions.needsOutcome(question, at: now)
-      ? phase == .consensus || phase == .closed
-      : questions.presumedPhase(of: question, at: now) == phase
+    // An open question is only waiting for the ledger once its deadline has passed.
+    if phase == .open, filter.unansweredBy != nil, now > question.deadlineMilliseconds {
+      return false
+    }
     // The ledger may have rejected the ground truth, or the question, which then counts as closed.
     let finalPhase = questions.ledgerLifecycle(of: question.question)?.phase ?? .closed
-    return isPossible || phase == finalPhase
+    return phase == questions.presumedLifecycle(of: question, at: now).phase || phase == finalPhase
   }
 
   /// Rejects initial answers to a question that the ledger has moved to a later phase or ended.
@@ -71,7 +53,7 @@ extension QuestionHandler {
     {
       throw APIProblem(.questionClosed, "the asker or the operator closed the question")
     }
-    guard let lifecycle = questions.finalLifecycle(of: question, at: milliseconds) else { return }
+    let lifecycle = questions.presumedLifecycle(of: question, at: milliseconds)
     let end = CalendarTime.text(milliseconds: lifecycle.ends)
     let reason: String
     switch lifecycle.phase {

@@ -57,7 +57,8 @@ extension QuestionHandler {
 
   private func page(_ listing: Listing, of candidates: Candidates) throws(APIProblem) -> Response {
     let (matches, last) = try matches(among: candidates, listing.filter, listing.range)
-    return try computeProgress(matches.map(\.live)).then { states throws(APIProblem) in
+    return try questions.progress(of: matches.map(\.live), at: backend.wallMilliseconds).then {
+      states throws(APIProblem) in
       let phase = listing.filter.conditions.phase
       let views = zip(matches, states).filter { phase == nil || $1.lifecycle.phase == phase }
         .map { view(of: $0.row, $1) }
@@ -83,7 +84,6 @@ extension QuestionHandler {
   private func matches(among candidates: Candidates, _ filter: QuestionFilter, _ range: PageRange)
     throws(APIProblem) -> ([(row: QuestionRow, live: QuestionSummary)], last: QuestionRow?)
   {
-    let now = backend.wallMilliseconds
     var matches: [(row: QuestionRow, live: QuestionSummary)] = []
     var answerCount: UInt32 = 0
     var bytes = 0
@@ -104,10 +104,7 @@ extension QuestionHandler {
       bytes += live.terms?.labels.map { $0.tagLines.utf8.count + $0.metadata.utf8.count } ?? 0
       bytes += live.resolution?.corrections.reduce(0) { $0 + $1.replaced.utf8.count } ?? 0
       if filter.includesOutcomes { bytes += ListedOutcome.bytesMax(of: live) }
-      let isWeighed =
-        questions.needsOutcome(live, at: now)
-        || filter.includesOutcomes && !questions.hasDecision(on: id)
-      if isWeighed { answerCount += live.answers }
+      if filter.includesOutcomes, !questions.hasDecision(on: id) { answerCount += live.answers }
     }
     return (matches, candidates.hasMore ? last : nil)
   }

@@ -175,7 +175,8 @@ extension QuestionHandler {
       let listed = page.compactMap { row in
         questions.summary(of: row.posting.question).map { (row: row, live: $0) }
       }
-      return try computeProgress(listed.map(\.live)).map { states in
+      return try questions.progress(of: listed.map(\.live), at: backend.wallMilliseconds).map {
+        states in
         let items = zip(listed, states).compactMap { question, progress in
           owed.first { $0.question == question.live.question }.map {
             WorkItem(work: $0, question: view(of: question.row, progress))

@@ -227,7 +227,10 @@ package let postingProperties: [Property<(posting: QuestionPosting, time: Hybrid
 extension QuestionLifecycle {
   /// The response fields for the phase, round and end time.
   static let properties: [Property<QuestionLifecycle>] = [
-    Property("phase", as: phaseShape, note: "The question's lifecycle phase.") { $0.phase.name },
+    Property(
+      "phase", as: phaseShape,
+      note: "The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."
+    ) { $0.phase.name },
     Property("round", note: "The current or last debate round.") { UInt32($0.round) },
     Property("endsAt", note: "The time until which the question accepts answers.") {
       Timestamp($0.ends)

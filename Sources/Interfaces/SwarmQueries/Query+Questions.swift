@@ -139,17 +139,14 @@ package struct PostedAsk: Sendable {
 }
 
 extension Query<PostedAsk> {
-  /// Selects the questions that were asked since a time and are due from another, newest first.
-  package static func asks(
-    since start: HybridTime, dueFrom milliseconds: UInt64, after cursor: PageKey?, limit: Int
-  ) -> Query {
+  /// Selects the questions that were asked since a time, newest first.
+  package static func asks(since start: HybridTime, after cursor: PageKey?, limit: Int) -> Query {
     let end = cursor ?? (key: .max, identifier: [])
     return Query(
       "SELECT question, time, lane, number FROM question WHERE (time, question) < (?, ?)"
-        + " AND time >= ? AND deadline >= ? ORDER BY time DESC, question DESC LIMIT ?",
-      [
-        .integer(end.key), .bytes(end.identifier), .int(start.raw), .int(milliseconds), .int(limit),
-      ], scope: .tables(QuestionRow.schema)
+        + " AND time >= ? ORDER BY time DESC, question DESC LIMIT ?",
+      [.integer(end.key), .bytes(end.identifier), .int(start.raw), .int(limit)],
+      scope: .tables(QuestionRow.schema)
     ) { row throws(RestoreError) in
       guard case .bytes(let bytes) = row[2], let lane = Digest(bytes) else { throw row.badValue(2) }
       let stamp = OperationStamp(

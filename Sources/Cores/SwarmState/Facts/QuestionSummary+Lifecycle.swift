@@ -2,30 +2,8 @@ package import AnswerCore
 internal import Operations
 internal import Records
 
-/// A question's lifecycle as derived from the live tables, see `QuestionLifecycle`.
+/// The inputs of a question's lifecycle in the live tables, see `QuestionLifecycle`.
 extension QuestionSummary {
-  /// Returns the lifecycle at a time, in Unix milliseconds.
-  ///
-  /// `outcome` is the outcome of the counted answers; it is used only when `needsOutcome` is true.
-  package func lifecycle(at milliseconds: UInt64, outcome: TentativeOutcome?) -> QuestionLifecycle {
-    var lifecycle = QuestionLifecycle(
-      askedAt: stamp.time.milliseconds, deadline: deadlineMilliseconds)
-    if let resolution {
-      lifecycle.verify(resolution.key)
-    } else if milliseconds > lifecycle.ends {
-      lifecycle.end(
-        at: milliseconds, with: hasEnoughAnswers ? outcome : nil,
-        under: ProtocolVersion.latest)
-    }
-    return lifecycle
-  }
-
-  /// Whether the lifecycle at a time depends on the outcome, whose cost grows with the answer
-  /// count.
-  package func needsOutcome(at milliseconds: UInt64) -> Bool {
-    resolution == nil && milliseconds > deadlineMilliseconds && hasEnoughAnswers
-  }
-
   /// Returns the reason that an answer at this time would not count, considering only the question.
   package func refusal(ofAnswerAt milliseconds: UInt64) -> AnswerRefusal? {
     QuestionLifecycle.refusal(

@@ -211,14 +211,12 @@ package struct FinalPhases: Sendable {
   /// Returns the times of the ask that the ledger has accepted, if the question is in memory.
   package func askTimes(of question: QuestionID) -> AskTimes? { asks[question] }
 
-  /// Returns the lifecycle of a `corrected` question at a time, in Unix milliseconds; `nil` if its
-  /// answers determine the lifecycle.
+  /// Returns the lifecycle that reads show for a `corrected` question at a time, in Unix
+  /// milliseconds.
   ///
-  /// Only the final state starts reveals and debates. Unrevealed answers wait for it indefinitely.
-  /// The wait for a possible debate times out, because finality may stall or may have refused the
-  /// question.
-  package func lifecycle(of question: QuestionSummary, at milliseconds: UInt64)
-    -> QuestionLifecycle?
+  /// Only the final state starts debates and ends questions. Another node may hold other answers,
+  /// so a question stays open after its deadline for as long as finality takes.
+  package func lifecycle(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionLifecycle
   {
     let finalLifecycle = self[question.question]
     if var lifecycle = finalLifecycle, lifecycle.isOver {
@@ -228,20 +226,18 @@ package struct FinalPhases: Sendable {
       }
       return lifecycle
     }
-    // Debates of earlier protocol versions accept no messages, and ground truth ends any phase.
-    guard let terms = question.terms, question.resolution == nil else { return nil }
-    if let finalLifecycle, finalLifecycle.phase != .open { return finalLifecycle }
     let deadline = question.deadlineMilliseconds
-    guard milliseconds > deadline, finalLifecycle != nil || !hasPassed(deadline) else { return nil }
     var lifecycle = QuestionLifecycle(askedAt: question.stamp.time.milliseconds, deadline: deadline)
-    if terms.mode == .bft, question.answersUnrevealed > 0 {
-      lifecycle.beginOpening(at: deadline)
+    if let truth = question.resolution {
+      lifecycle.verify(truth.key)
       return lifecycle
     }
-    let isClosedEarly = finalLifecycle?.isClosedEarly ?? false
-    let expectsDebate =
-      terms.rounds > 0 && !isClosedEarly && question.hasEnoughAnswers
-      && milliseconds <= deadline + QuestionLifecycle.revealTimeout
-    return expectsDebate ? lifecycle : nil
+    // Debates of earlier protocol versions accept no messages.
+    guard let terms = question.terms else { return lifecycle }
+    if let finalLifecycle, finalLifecycle.phase != .open { return finalLifecycle }
+    if milliseconds > deadline, terms.mode == .bft, question.answersUnrevealed > 0 {
+      lifecycle.beginOpening(at: deadline)
+    }
+    return lifecycle
   }
 }

@@ -1,4 +1,3 @@
-internal import AnswerCore
 internal import Operations
 internal import Primitives
 internal import Records
@@ -30,17 +29,12 @@ struct OpenQuestions {
 
   /// The fields that filters test, since the question itself may be unloaded.
   struct Entry: Sendable {
-    /// The time for which a later page of a list still has a question that has just ended.
-    private static let pagingMilliseconds: UInt64 = 600_000
-
     let stamp: OperationStamp
     let asker: AgentID
     let category: QuestionCategory
     let due: DueKey
     /// See `QuestionTerms.admittedAgents`.
     let admittedAgents: [AgentID]
-    /// The time by which it has ended, even if the ledger has not said so.
-    let staleAfter: UInt64
 
     init(_ posting: QuestionPosting, at stamp: OperationStamp) {
       self.init(
@@ -63,9 +57,6 @@ struct OpenQuestions {
       self.category = category
       self.due = due
       admittedAgents = terms?.admittedAgents ?? []
-      let hasOvertime = terms.map { $0.rounds > 0 || $0.mode == .bft } ?? false
-      let overtime = hasOvertime ? QuestionLifecycle.overtimeMax : 0
-      staleAfter = due.deadline + overtime + Self.pagingMilliseconds
     }
 
     var question: QuestionID { due.question }
@@ -106,10 +97,9 @@ struct OpenQuestions {
 
   subscript(question: QuestionID) -> Entry? { keys[question].flatMap { entries[$0] } }
 
-  /// Adds or replaces a question.
-  mutating func insert(_ entry: Entry, at milliseconds: UInt64) {
+  /// Adds or replaces a question. Occasionally also removes those that `hasEnded`.
+  mutating func insert(_ entry: Entry, at milliseconds: UInt64, hasEnded: (Entry) -> Bool) {
     remove(entry.question)
-    guard milliseconds <= entry.staleAfter else { return }
     keys[entry.question] = entry.listKey
     entries[entry.listKey] = entry
     let agents = entry.admittedAgents.isEmpty ? Array(backlogs.keys) : entry.admittedAgents
@@ -119,7 +109,7 @@ struct OpenQuestions {
     }
     if backlogEntries > Self.backlogEntriesMax { dropBacklogs() }
     insertionsUntilSweep -= 1
-    if insertionsUntilSweep == 0 { sweep(at: milliseconds) }
+    if insertionsUntilSweep == 0 { sweep(at: milliseconds, hasEnded) }
   }
 
   /// Removes a question. Backlogs lose it when they are next read.
@@ -154,8 +144,8 @@ struct OpenQuestions {
   }
 
   /// Removes what no event removes. The interval makes this O(1) for each insertion.
-  private mutating func sweep(at milliseconds: UInt64) {
-    for (_, entry) in entries where milliseconds > entry.staleAfter { remove(entry.question) }
+  private mutating func sweep(at milliseconds: UInt64, _ hasEnded: (Entry) -> Bool) {
+    for (_, entry) in entries where hasEnded(entry) { remove(entry.question) }
     backlogs = backlogs.filter { milliseconds <= $0.value.usedAt + Self.backlogIdleMilliseconds }
     backlogEntries = backlogs.values.reduce(0) { $0 + $1.questions.count }
     insertionsUntilSweep = max(entries.count, Self.sweepIntervalMin)

@@ -195,11 +195,7 @@ extension QuestionReader {
   private func pendingQuestions(
     since start: HybridTime, after cursor: PageKey?, addingTo found: [QuestionID]
   ) throws(APIProblem) -> Deferred<[QuestionID]> {
-    let now = backend.wallMilliseconds
-    // Without a ledger, a question ends at its deadline.
-    let overtime = shared.finality == nil ? 0 : QuestionLifecycle.overtimeMax
-    let query = Query.asks(
-      since: start, dueFrom: now - min(overtime, now), after: cursor, limit: Self.indexBatchMax)
+    let query = Query.asks(since: start, after: cursor, limit: Self.indexBatchMax)
     let page = try nextIteration.then { () throws(APIProblem) in try read(query) }
     return try page.then { asks throws(APIProblem) in
       let pending = asks.filter { !(shared.finality?.hasExecuted($0.stamp) ?? false) }
@@ -210,6 +206,17 @@ extension QuestionReader {
     }
   }
 
+  func addToIndex(_ entry: OpenQuestions.Entry) {
+    index.insert(entry, at: backend.wallMilliseconds, hasEnded: isSettledOrRejected)
+  }
+
+  /// Reads nothing from the disk, since the ledger unloads only settled questions.
+  private func isSettledOrRejected(_ entry: OpenQuestions.Entry) -> Bool {
+    guard let ledger = shared.finality, ledger.hasExecuted(entry.stamp) else { return false }
+    if ledgerQuestions.mayBeUnloaded(entry.question) { return true }
+    return ledgerLifecycle(of: entry.question)?.isOver ?? true
+  }
+
   private func addToIndex(_ ids: ArraySlice<QuestionID>) throws(APIProblem) -> Deferred<Void> {
     guard !ids.isEmpty else { return .now(()) }
     let batch = Array(ids.prefix(Self.indexBatchMax))
@@ -217,7 +224,7 @@ extension QuestionReader {
       () throws(APIProblem) in
       for id in batch where !isSettled(id) {
         guard let question = summary(of: id) else { continue }
-        index.insert(OpenQuestions.Entry(question), at: backend.wallMilliseconds)
+        addToIndex(OpenQuestions.Entry(question))
       }
       return try addToIndex(ids.dropFirst(batch.count))
     }

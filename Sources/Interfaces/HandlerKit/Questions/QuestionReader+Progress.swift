@@ -29,27 +29,13 @@ package struct QuestionProgress {
   }
 }
 
-/// Question lifecycles, derived from this node's answers and from the final state. Only the ledger
-/// starts reveals and debates, and ends questions early.
+/// Question lifecycles. Only the ledger starts reveals and debates, and ends questions.
 extension QuestionReader {
-  /// Returns a question's lifecycle if the ledger, rather than the answers, determines it.
-  package func finalLifecycle(of question: QuestionSummary, at milliseconds: UInt64)
-    -> QuestionLifecycle?
+  /// Returns a question's lifecycle, unless the ledger has rejected it or its ground truth.
+  package func presumedLifecycle(of question: QuestionSummary, at milliseconds: UInt64)
+    -> QuestionLifecycle
   {
-    // Without finality there is no ledger to wait for.
-    shared.finality == nil ? nil : ledgerQuestions.lifecycle(of: question, at: milliseconds)
-  }
-
-  /// Whether determining a question's phase requires computing its outcome.
-  package func needsOutcome(_ question: QuestionSummary, at milliseconds: UInt64) -> Bool {
-    question.needsOutcome(at: milliseconds) && finalLifecycle(of: question, at: milliseconds) == nil
-  }
-
-  /// Returns the phase of a question that does not `needsOutcome`, unless the ledger has rejected
-  /// the question or its ground truth.
-  package func presumedPhase(of question: QuestionSummary, at milliseconds: UInt64) -> QuestionPhase
-  {
-    presumedProgress(of: question, at: milliseconds, outcome: nil).lifecycle.phase
+    ledgerQuestions.lifecycle(of: question, at: milliseconds)
   }
 
   /// Whether the ledger has executed a question's ask and lacks the question. An ask that is merely
@@ -66,13 +52,12 @@ extension QuestionReader {
     return ledgerLifecycle(of: question.question)?.phase != .verified
   }
 
-  /// Returns the progress of questions, in order. `outcome` matters only for those that
-  /// `needsOutcome`. Rows are read only if the ledger may have rejected a question or its truth.
-  package func progress(
-    of questions: [QuestionSummary], at milliseconds: UInt64,
-    outcome: (QuestionID) -> TentativeOutcome? = { _ in nil }
-  ) throws(APIProblem) -> Deferred<[QuestionProgress]> {
-    let states = try lifecycles(of: questions, at: milliseconds, outcome: outcome)
+  /// Returns the progress of questions, in order. Rows are read only if the ledger may have
+  /// rejected a question or its truth.
+  package func progress(of questions: [QuestionSummary], at milliseconds: UInt64)
+    throws(APIProblem) -> Deferred<[QuestionProgress]>
+  {
+    let states = try lifecycles(of: questions, at: milliseconds)
     let undecided = questions.filter { $0.answers > 0 && hasEndedWithoutDecision($0.question) }
     guard !undecided.isEmpty else { return states }
     return try states.then { states throws(APIProblem) in
@@ -96,12 +81,13 @@ extension QuestionReader {
   }
 
   /// Returns the progress of questions, with the counts that memory has.
-  func lifecycles(
-    of questions: [QuestionSummary], at milliseconds: UInt64,
-    outcome: (QuestionID) -> TentativeOutcome? = { _ in nil }
-  ) throws(APIProblem) -> Deferred<[QuestionProgress]> {
+  func lifecycles(of questions: [QuestionSummary], at milliseconds: UInt64)
+    throws(APIProblem) -> Deferred<[QuestionProgress]>
+  {
     let states = questions.map {
-      presumedProgress(of: $0, at: milliseconds, outcome: outcome($0.question))
+      QuestionProgress(
+        question: $0, lifecycle: presumedLifecycle(of: $0, at: milliseconds),
+        isSettled: isSettled($0.question))
     }
     guard shared.finality != nil else { return .now(states) }
     let suspects = questions.indices.compactMap { index in
@@ -121,16 +107,6 @@ extension QuestionReader {
       }
       return states
     }
-  }
-
-  private func presumedProgress(
-    of question: QuestionSummary, at milliseconds: UInt64, outcome: TentativeOutcome?
-  ) -> QuestionProgress {
-    QuestionProgress(
-      question: question,
-      lifecycle: finalLifecycle(of: question, at: milliseconds)
-        ?? question.lifecycle(at: milliseconds, outcome: outcome),
-      isSettled: isSettled(question.question))
   }
 
   /// Returns the ask or the ground truth of a question if the ledger may have rejected it.

@@ -22,6 +22,7 @@ extension QuestionReader {
   }
 
   /// Completes when a question has ended for good, at the deadline, or when the node stops serving.
+  /// A node that finalizes nothing waits only for the end of the phase or the ground truth.
   /// `fallback` stands in for a question that only the ledger has.
   package func waitForEnd(
     of id: QuestionID, fallback: QuestionSummary? = nil, for context: RequestContext,
@@ -54,8 +55,8 @@ extension QuestionReader {
     if isSettled(question.question) || isMissingFromLedger(question) { return true }
     guard !shared.isFinalizing else { return false }
     let now = backend.wallMilliseconds
-    return (finalLifecycle(of: question, at: now) ?? question.lifecycle(at: now, outcome: nil))
-      .isOver
+    let lifecycle = presumedLifecycle(of: question, at: now)
+    return lifecycle.isOver || now > lifecycle.ends
   }
 
   private func wait(on subject: WaitSubject, for context: RequestContext, until deadline: Instant)
@@ -102,7 +103,7 @@ extension QuestionReader {
     }
     // A retry at another node may arrive after the question has ended.
     if let ledger = shared.finality, ledger.hasExecuted(entry.stamp), isSettled(id) { return }
-    shared.openQuestions.insert(entry, at: backend.wallMilliseconds)
+    addToIndex(entry)
     let agents = entry.admittedAgents
     wake(agents.isEmpty ? waitingAgents : agents)
   }
