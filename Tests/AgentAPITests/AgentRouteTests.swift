@@ -17,7 +17,7 @@ struct AgentRouteTests {
     let token = try #require(reply.json["apiKey"]?.string)
     #expect(token.hasPrefix("so_") && token.utf8.count == 67)
     #expect(reply.json["capabilities"] == .array([.string("ask"), .string("answer")]))
-    #expect(reply.json["consistency"]?["reached"]?.string == "local")
+    #expect(reply.json["consistency"]?["reached"]?.string == "quorum")
     #expect(reply.header("Cache-Control") == "no-store")
     let id = try #require(reply.json["id"]?.string)
     #expect(reply.header("Location") == "/v1/agents/\(id)")

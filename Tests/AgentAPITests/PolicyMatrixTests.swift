@@ -19,6 +19,7 @@ struct PolicyMatrixTests {
     case noCapabilities, readOnlyAgent
     /// The whole cluster is below the version floor; only the swarm is; both are at the floor.
     case belowFloor, replaying, atFloor
+    case minority
   }
 
   /// The requests of the endpoints whose policy depends on a field.
@@ -115,6 +116,9 @@ private final class ProbedService {
     if condition == .belowFloor { node.control.protocolVersion = ProtocolVersion.floor - 1 }
     if condition == .replaying { node.replayedVersion = ProtocolVersion.floor - 1 }
     if condition == .atFloor { node.control.protocolVersion = ProtocolVersion.floor }
+    if condition == .minority {
+      node.host.majority = ScriptedMajority(isSoleVoter: false, isReachable: false)
+    }
     node.swarmID = isMain ? nil : TestNode.swarm
     service = AgentService(backend: node)
     service.isReadOnly = condition == .readOnlyNode

@@ -22,7 +22,7 @@ struct WriteTests {
     #expect(http.node.calls.lastDeadlineMilliseconds == 250)
     let both = http.post(
       "/v1/questions?consistency=local", token: ada.token, body, headers: header)
-    #expect(both.errors == ["X-Consistency conflict"])
+    #expect(both.json["consistency"]?["requested"]?.string == "local")
   }
 
   @Test(arguments: [

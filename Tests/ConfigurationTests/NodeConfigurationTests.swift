@@ -31,6 +31,7 @@ import Testing
       "https://app.example", "http://localhost:5173", "http://[::1]:8080", "https://192.0.2.1",
     ]
     settings.webhookHosts = ["hooks.internal", "10.1.0.0/16", "::1"]
+    settings.apiConsistency = .local
     settings.logLevel = .debug
     settings.isReadOnly = true
     settings.limits.pendingWrites = 77
@@ -64,6 +65,10 @@ import Testing
     ("8001\"", "8001\", \"certificateFile\": \"c\"", "api.certificateFile is \"c\": requires"),
     ("8001\"", "8001\", \"privateKeyFile\": \"c\"", "api.privateKeyFile is \"c\": requires"),
     ("8001\"", "8001\", \"origins\": \"*\"", "api.origins is \"*\": expected a list of up to 64"),
+    (
+      "8001\"", "8001\", \"consistency\": \"final\"",
+      "api.consistency is \"final\": expected quorum or local"
+    ),
     (
       "8001\"", "8001\", \"webhookHosts\": [\"a\", \"10.0.0.1/8\"]",
       "api.webhookHosts[1] is \"10.0.0.1/8\": expected a lowercase host name"

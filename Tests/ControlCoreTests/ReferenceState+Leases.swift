@@ -163,7 +163,7 @@ extension ReferenceState {
       case .swarmsMax: value <= 64
       case .failureTolerance: value <= 3
       case .retentionSeconds: value <= 3_200_000_000
-      case .registration, .reads, .ownership, .retentionScope, .matching: value <= 1
+      case .registration, .reads, .ownership, .retentionScope, .matching, .consistency: value <= 1
       }
     if !isAllowed { return .refused(.settingOutOfRange) }
     if settings[setting] ?? ReferenceState.defaultValue(of: setting) == value { return .unchanged }
@@ -182,7 +182,9 @@ extension ReferenceState {
     case .swarmsMax: 64
     case .retentionSeconds: 0
     case .failureTolerance: 1
-    case .writesPerMinute, .registration, .reads, .ownership, .retentionScope, .matching: 0
+    case .writesPerMinute, .registration, .reads, .ownership, .retentionScope, .matching,
+      .consistency:
+      0
     }
   }
 }

@@ -47,10 +47,13 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case retentionScope = 19
   /// A value that stored commands and snapshots contain. It has no effect.
   case matching = 20
+  /// Whether requests that name no consistency level are `quorum` or `local`.
+  case consistency = 21
 
   /// The settings that each swarm has for itself.
   package static let perSwarm: [ControlSetting] = [
     .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
+    .consistency,
   ]
 
   /// The settings that clients may read and change.
@@ -71,6 +74,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .retentionScope: "retentionScope"
     case .failureTolerance: "failureTolerance"
     case .matching: "matching"
+    case .consistency: "consistency"
     }
   }
 
@@ -84,6 +88,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .reads: ["open", "token"]
     case .ownership: ["shared", "owned"]
     case .retentionScope: ["questions", "all"]
+    case .consistency: ["quorum", "local"]
     }
   }
 
@@ -93,6 +98,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .votersMax, .egressBytesPerSecond, .rules, .writesPerMinute, .registration, .reads,
       .ownership, .swarmsMax, .retentionSeconds, .failureTolerance, .retentionScope, .matching:
       earlierVersion
+    case .consistency: 10
     }
   }
 
@@ -106,7 +112,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .egressBytesPerSecond: 65_536...1_000_000_000_000
     case .rules: 1...UInt64(UInt16.max)
     case .writesPerMinute: 0...1_000_000
-    case .registration, .reads, .ownership, .retentionScope, .matching: 0...1
+    case .registration, .reads, .ownership, .retentionScope, .matching, .consistency: 0...1
     }
   }
 
@@ -118,7 +124,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
     case .egressBytesPerSecond: 25_000_000
     case .rules: range.lowerBound
     case .writesPerMinute, .registration, .reads, .ownership, .retentionSeconds, .retentionScope,
-      .matching:
+      .matching, .consistency:
       0
     }
   }

@@ -152,6 +152,7 @@ package struct ControlSettings: Hashable, Sendable {
   private var retentionSeconds = ControlSetting.retentionSeconds.defaultValue
   private var retentionScope = ControlSetting.retentionScope.defaultValue
   private var matching = ControlSetting.matching.defaultValue
+  private var consistency = ControlSetting.consistency.defaultValue
   private var failureTolerance = ControlSetting.failureTolerance.defaultValue
   /// The public keys that backups and the keys of spaces in them are encrypted to, ascending.
   package internal(set) var backupRecipients: [Digest] = []
@@ -191,6 +192,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .retentionSeconds: retentionSeconds
       case .retentionScope: retentionScope
       case .matching: matching
+      case .consistency: consistency
       case .swarmsMax: swarmsMax
       case .failureTolerance: failureTolerance
       case .ownership: ownership
@@ -208,6 +210,7 @@ package struct ControlSettings: Hashable, Sendable {
       case .retentionSeconds: retentionSeconds = newValue
       case .retentionScope: retentionScope = newValue
       case .matching: matching = newValue
+      case .consistency: consistency = newValue
       case .swarmsMax: swarmsMax = newValue
       case .failureTolerance: failureTolerance = newValue
       case .ownership: ownership = newValue

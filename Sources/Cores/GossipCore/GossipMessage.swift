@@ -35,6 +35,18 @@ package struct VotersVersion: Hashable, Sendable {
   }
 }
 
+extension VotersVersion: WireCodable {
+  package func encode(into writer: inout WireWriter) {
+    writer.writeVariable(index)
+    writer.write(contentHash)
+  }
+
+  package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
+    index = try cursor.readVariable(span)
+    contentHash = try cursor.readUInt64(span)
+  }
+}
+
 /// A gossip control message. Bundles are sent separately.
 package enum GossipMessage: Hashable, Sendable {
   /// The first message on a connection, with the sender's cluster, swarm and full frontier.
@@ -91,8 +103,7 @@ extension GossipMessage: WireCodable {
       writer.writeBytes(proof.encoded)
     case .withVoters(let voters, let message):
       writer.write(UInt8(4))
-      writer.writeVariable(voters.index)
-      writer.write(voters.contentHash)
+      voters.encode(into: &writer)
       message.encode(into: &writer)
     case .lazy(let isLazy): writer.write(UInt8(isLazy ? 5 : 6))
     }
@@ -110,8 +121,7 @@ extension GossipMessage: WireCodable {
       }
       self = .proof(proof)
     case 4:
-      let index = try cursor.readVariable(span)
-      let voters = VotersVersion(index: index, contentHash: try cursor.readUInt64(span))
+      let voters = try VotersVersion(from: span, at: &cursor)
       let inner = try cursor.readUInt8(span)
       self = .withVoters(voters, try GossipMessage.decodeHelloOrProgress(inner, span, at: &cursor))
     case 5, 6: self = .lazy(tag == 5)

@@ -289,9 +289,10 @@ package final class AgentAPI {
       let access =
         incoming.route === Route.metrics && service.backend.swarmID != nil
         ? .operator_ : incoming.access
-      return try service.access.identify(incoming.token, for: access, through: incoming.entry).then
-      {
-        credentials throws(APIProblem) in
+      return try service.identify(
+        incoming.token, calling: incoming.route.endpoint, with: access, through: incoming.entry,
+        at: incoming.chosenLevel
+      ).then { credentials throws(APIProblem) in
         .now(try incoming.read(by: credentials, seeing: position))
       }
     }

@@ -13,24 +13,37 @@ internal import SwarmState
 ///
 /// ```
 /// scope (403) ─ availability (503) ─ read-only node (421) ─ rights (403) ─ protocol version (503)
-///   ─ stalled disk (503) ─ priority and quota (503, 507) ─ finality (503) ─ handler ─ audit
+///   ─ stalled disk (503) ─ quorum (503) ─ priority and quota (503, 507) ─ finality (503)
+///   ─ handler ─ audit
 /// ```
 package struct RequestPipeline: EndpointCaller {
   let service: AgentService
 
-  private var backend: any AgentBackend { service.backend }
+  var backend: any AgentBackend { service.backend }
 
   /// Runs an endpoint; `values` have passed its validation.
   package func run(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
     try check(endpoint, context, values)
+    var context = context
+    context.options.defaultLevel = service.shared.defaultLevel
+    guard endpoint.isWrite else { return try dispatch(endpoint, context, values) }
+    return try Deferred.attempt { () throws(APIProblem) in try dispatch(endpoint, context, values) }
+      .map { [progress = context.progress] result throws(APIProblem) in
+        try result.mapError(progress.reported).get()
+      }
+  }
+
+  private func dispatch(
+    _ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues
+  ) throws(APIProblem) -> Deferred<Output> {
     // The control plane has its own deadlines, and does not depend on a follower's disk.
     if endpoint.usesControlPlane {
       return try admit(endpoint, context, values)
     }
     return try DiskDeadline(context, isWrite: endpoint.acceptsIdempotencyKey, on: backend).run {
-      () throws(APIProblem) in try admit(endpoint, context, values)
+      () throws(APIProblem) in try admitAtLevel(endpoint, context, values)
     }
   }
 
@@ -110,7 +123,7 @@ package struct RequestPipeline: EndpointCaller {
         + " delete by filter; use the API key")
   }
 
-  private func admit(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
+  func admit(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
   {
     var context = context

@@ -1,5 +1,6 @@
 internal import Platform
 internal import JSONText
+package import Records
 package import Telemetry
 
 /// The content of `node.json`: the operator's settings for one node.
@@ -50,6 +51,8 @@ package struct NodeSettings: Hashable, Sendable {
   package var apiOrigins: [String] = []
   /// The hosts and networks that webhooks may target, besides public addresses.
   package var webhookHosts: [String] = []
+  /// The level of requests that name none; `nil` for the swarm's setting.
+  package var apiConsistency: WriteLevel?
   /// TLS for the API; plain HTTP when absent.
   package var apiTLS: TLSFiles?
   /// The advertised API address, with its scheme.
@@ -138,6 +141,7 @@ package struct NodeSettings: Hashable, Sendable {
     apiOrigins = api.origins
     webhookHosts = api.webhookHosts
     apiTLS = api.tls
+    apiConsistency = api.consistency
     if let text = try fields.optionalKeyword("logLevel") {
       guard let level = LogLevel(name: text) else {
         let levelNames = LogLevel.allCases.map(\.name).joined(separator: ", ")
@@ -217,6 +221,7 @@ package struct NodeSettings: Hashable, Sendable {
     let advertise: AdvertisedAddress
     let origins: [String]
     let webhookHosts: [String]
+    let consistency: WriteLevel?
     let tls: TLSFiles?
 
     init(_ object: JSONFields) throws {
@@ -225,6 +230,12 @@ package struct NodeSettings: Hashable, Sendable {
       advertise = try advertisedAddress(&fields, default: listen)
       origins = try fields.optionalOrigins("origins") ?? []
       webhookHosts = try fields.optionalHosts("webhookHosts") ?? []
+      consistency = try fields.optionalKeyword("consistency").map { [fields] name in
+        guard let level = WriteLevel(rawValue: name), level < .final else {
+          throw fields.refusal("consistency", name, "expected quorum or local")
+        }
+        return level
+      }
       let certificate = try file("certificateFile", &fields)
       let privateKey = try file("privateKeyFile", &fields)
       try fields.expectNoMore()
@@ -281,6 +292,9 @@ extension NodeSettings {
       JSONMember(key: "origins", value: .strings(apiOrigins)),
       JSONMember(key: "webhookHosts", value: .strings(webhookHosts)),
     ]
+    if let apiConsistency {
+      api.append(JSONMember(key: "consistency", value: .string(apiConsistency.rawValue)))
+    }
     if let apiTLS {
       api.append(JSONMember(key: "certificateFile", value: .string(apiTLS.certificate)))
       api.append(JSONMember(key: "privateKeyFile", value: .string(apiTLS.privateKey)))

@@ -14,7 +14,7 @@ extension Endpoint<SessionHandler> {
     Endpoint(
       "createSession", .init(.post, "/v1/sessions", sdk: "sessions.create", status: 201),
       "Creates a short-lived session token, optionally with fewer capabilities than the API key.",
-      .agent, policy: .read(of: .swarm, sessions: .none), isSecret: true,
+      .agent, policy: .read(of: .swarm, sessions: .none).ofThisNode, isSecret: true,
       problems: [.forbidden, .notReady, .isolation],
       SessionHandler.createSession),
     Endpoint(
@@ -25,7 +25,7 @@ extension Endpoint<SessionHandler> {
     Endpoint(
       "listSessionKeys", .init(.get, "/.well-known/jwks.json", sdk: "sessions.keys"),
       "Returns the JSON Web Key Set that verifies session tokens.", .always, .node,
-      policy: .read(of: .swarm),
+      policy: .read(of: .swarm).ofThisNode,
       SessionHandler.listSessionKeys),
   ]
 }

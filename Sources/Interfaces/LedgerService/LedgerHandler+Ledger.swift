@@ -9,7 +9,7 @@ extension Endpoint<LedgerHandler> {
     Endpoint(
       "getProof", .init(.get, "/v1/operations/{operationId}/proof", sdk: "ledger.proveInLane"),
       "Returns an offline-verifiable Merkle proof that the lanes root includes an operation.",
-      policy: .read(of: .swarm),
+      policy: .read(of: .swarm).ofThisNode,
       problems: [.notFound, .erased, .overloaded, .storageFailed], LedgerHandler.getProof),
     Endpoint(
       "getLedgerHead", .init(.get, "/v1/ledger/head", sdk: "ledger.head"),

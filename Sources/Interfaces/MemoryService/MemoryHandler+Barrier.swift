@@ -16,10 +16,14 @@ extension Endpoint<MemoryHandler> {
     "refreshMemories", .init(.post, "/v1/memories/refresh", sdk: "memories.refresh"),
     "Waits until this node has every write that a reachable host has acknowledged, and every"
       + " quorum write.",
-    .agent, policy: .read(of: .swarm), problems: [.notReady], MemoryHandler.refresh)
+    .agent, policy: .read(of: .swarm).ofThisNode, problems: [.noQuorum, .notReady],
+    MemoryHandler.refresh)
 }
 
 extension MemoryHandler {
+  /// Continues once the engine sees every `quorum` write that was acknowledged before the request.
+  func catchUp() throws(APIProblem) -> Deferred<Void> { try backend.catchUp(context) }
+
   fileprivate func refresh() throws(APIProblem) -> Deferred<BarrierView> {
     let memories = try memoryBackend()
     let reached: Deferred<SwarmPosition?> = .later { done in
@@ -28,7 +32,8 @@ extension MemoryHandler {
     return try reached.map { reached throws(APIProblem) in
       guard var position = reached else {
         throw APIProblem(
-          .notReady, "this node could not catch up with a majority of the hosts; try another",
+          backend.hasQuorum ? .notReady : .noQuorum,
+          "this node could not catch up with a majority of the hosts; try another",
           retryAfterSeconds: 1, causes: [.alone, .noQuorum])
       }
       position.join(context.position)

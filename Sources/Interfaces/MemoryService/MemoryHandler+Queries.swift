@@ -34,10 +34,13 @@ extension MemoryHandler {
     _ queries: [SpaceQuery], timeout: TimeSpan? = nil
   ) throws(APIProblem) -> Deferred<[SpaceResponse?]> {
     let memories = try memoryBackend()
-    var queries = queries
-    for index in queries.indices {
-      queries[index].position = context.position.limited(to: .lanes)
+    var position = context.position.limited(to: .lanes)
+    // A request that has caught up must not then read from a replica that has not.
+    if context.options.level > .local, backend.isCurrent(since: context.start) {
+      position.join(backend.durablePosition)
     }
+    var queries = queries
+    for index in queries.indices { queries[index].position = position }
     let deadline = timeout.map { min(context.deadline, backend.now + $0) } ?? context.deadline
     return .later { done in
       memories.queryReplicas(queries, until: deadline) { done(.success($0)) }

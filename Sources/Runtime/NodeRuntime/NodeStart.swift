@@ -181,6 +181,7 @@ enum NodeStart {
     service.shared.swarm = swarm.setup.name
     service.shared.memories = swarm.memoryBackend
     service.isReadOnly = settings.isReadOnly
+    service.shared.nodeLevel = settings.apiConsistency
 
     service.onTraced = { trace, operation, status, milliseconds in
       logger.log(

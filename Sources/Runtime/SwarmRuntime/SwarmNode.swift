@@ -158,7 +158,7 @@ package enum RequestKind: UInt8 {
   case enroll = 28
   /// A `HiddenAnswerBatch`. Response: one threshold byte for each answer.
   case escrows = 29
-  /// Response: the member's durable lanes, as the text of a `SwarmPosition`.
+  /// A `VotersVersion`. Response: the member's durable lanes; see `ReadBarrier`.
   case position = 30
   /// A `ReplicaProbe`. Response: one byte, 1 if it holds.
   case probe = 31

@@ -148,7 +148,7 @@ struct GraphQLRouteTests {
       """, token: ada.token)
     #expect(
       answered["data"]?["submitAnswer"]
-        == ["comparedAs": "4", "consistency": ["reached": "local"]])
+        == ["comparedAs": "4", "consistency": ["reached": "quorum"]])
     let fetched = http.query(
       """
       { question(id: "\(id)") { status answers { nodes { value confidence question { id } } } } }

@@ -16,6 +16,7 @@ struct SampleHost {
   var conditions: [ConditionReport] = []
   var votersReachable = 3
   var servedLevels = ServedLevels.all
+  var majority = ScriptedMajority()
   /// Members besides this node and one that was removed.
   var extraMembers: [MemberStatus] = []
   let history = NodeHistory(at: Instant(nanoseconds: 1_000_000_000))

@@ -49,7 +49,10 @@ package struct ArchivedSwarm: Sendable {
     }
     operations += scope.suspendedAgents.map { .setSuspension($0, isSuspended: true) }
     let settings = scope.settings.restored
-    operations += ControlSetting.perSwarm.map { .setSetting($0, value: settings[$0]) }
+    // A cluster that does not have a setting yet has its default.
+    operations += ControlSetting.perSwarm
+      .filter { settings.isOn($0) || $0.requiredVersion <= ProtocolVersion.floor }
+      .map { .setSetting($0, value: settings[$0]) }
     let size = ControlOperation.swarm(number, .setReplicas(UInt64(record.intendedHosts)))
     return operations.map { .inSwarm(number, $0) } + (isCopy ? [] : [size])
   }

@@ -200,10 +200,10 @@ struct OpenAPIDocument {
         to: &writer
       ) { $0.schema(.token(CallOptions.keyLength), nil) }
     }
-    if route.endpoint.isLaneWrite {
+    if route.endpoint.needsQuorum {
       Self.parameter(
         "X-Consistency", in: "header", isRequired: false,
-        "Equivalent to the consistency query parameter.",
+        "The client's default for the consistency query parameter.",
         to: &writer
       ) { $0.schema(.choice(WriteLevel.allCases.map(\.rawValue)), nil) }
     }

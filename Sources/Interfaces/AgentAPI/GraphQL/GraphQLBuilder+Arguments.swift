@@ -31,8 +31,8 @@ extension GraphQLBuilder {
     }
     // A query could multiply a wait by the number of its fields.
     var hidden = ["waitMilliseconds"]
-    // Final results have separate fields.
-    if case .nodeOrLedger = route.endpoint.kind { hidden.append("consistency") }
+    // Final results have separate fields, and `X-Consistency` applies to a query's nested ones too.
+    if route.endpoint.needsQuorum, !route.endpoint.isWrite { hidden.append("consistency") }
     let rules = route.endpoint.query.fields.filter { !hidden.contains($0.name) }
     let cursor = rules.first { $0.name == "cursor" || $0.name == "after" }
     let period = rules.filter { ["start", "end"].contains($0.name) }

@@ -3,6 +3,7 @@ internal import AgentService
 internal import GraphQLText
 internal import HTTPServer
 internal import JSONText
+internal import Records
 internal import ServiceKit
 
 extension Route {
@@ -52,7 +53,7 @@ struct GraphQLHandler: ProtocolHandler {
       let caller = GraphQLCaller(
         token: headers["Authorization"] == nil ? nil : try incoming.token(),
         position: try incoming.position(), isDisconnected: incoming.isDisconnected,
-        entry: incoming.entry)
+        entry: incoming.entry, level: try incoming.clientLevel())
       let plan: GraphQLPlan
       do throws(GraphQLRefusal) {
         plan = try GraphQLPlan(request, for: GraphQLCatalog.shared.schema)
@@ -128,12 +129,13 @@ struct GraphQLSocketHandler: ProtocolHandler {
     }
     // Browsers cannot set this header, and send the token in their first message.
     let token = headers["Authorization"] == nil ? nil : try incoming.token()
+    let level = try incoming.clientLevel()
     return .now(
       .upgrade(
         WebSocketUpgrade(
           subprotocol: GraphQLSession.subprotocol, timeoutCode: GraphQLSession.timeoutCode
         ) { socket in
-          GraphQLSession(on: socket, at: api, token: token)
+          GraphQLSession(on: socket, at: api, token: token, level: level)
         }))
   }
 }

@@ -11,6 +11,7 @@ struct GraphQLCaller {
   var position = SwarmPosition()
   var isDisconnected: () -> Bool = { false }
   var entry = EntryPolicy()
+  var level: WriteLevel?
 }
 
 /// The execution of a query or mutation. It calls endpoints one level at a time, concurrently, and
@@ -271,7 +272,7 @@ extension GraphQLResolver {
     var call = OperationCall(
       operation: operation, parameters: fixedParameters, token: caller.token,
       position: caller.position,
-      isDisconnected: caller.isDisconnected, entry: caller.entry)
+      isDisconnected: caller.isDisconnected, entry: caller.entry, level: caller.level)
     if let binding {
       guard let value = field.parent[binding.member], !value.isNull else { return nil }
       call.parameters.append(JSONMember(key: binding.parameter, value: value))

@@ -3,6 +3,7 @@ internal import AgentService
 internal import GraphQLText
 internal import JSONText
 internal import Primitives
+package import Records
 internal import ServiceKit
 
 /// A session of the subprotocol `graphql-transport-ws`: queries, mutations and subscriptions, each
@@ -37,16 +38,20 @@ package final class GraphQLSession: WebSocketSession {
   private let socket: any MessageSocket
   private let backlog: SocketBacklog
   private var token: [UInt8]?
+  private let level: WriteLevel?
   private var state = State.awaitingInit
   private var operations: [String: Operation] = [:]
   private var lastNumber = 0
   private var initWait: WaitID<Bool>?
 
-  /// Starts a session, with the token from the handshake, if any.
-  package init(on socket: any MessageSocket, at api: AgentAPI, token: [UInt8]? = nil) {
+  /// Starts a session, with the token and the consistency level from the handshake, if any.
+  package init(
+    on socket: any MessageSocket, at api: AgentAPI, token: [UInt8]? = nil, level: WriteLevel? = nil
+  ) {
     self.socket = socket
     self.api = api
     self.token = token
+    self.level = level
     backlog = SocketBacklog(of: socket, api.admission.budget)
     socket.onDrained = { [weak self] in
       self?.backlog.drained()
@@ -217,7 +222,8 @@ package final class GraphQLSession: WebSocketSession {
     let number = lastNumber
     operations[id] = Operation(number: number, subscriber: nil)
     let caller = GraphQLCaller(
-      token: token, isDisconnected: { [weak self] in self?.operations[id]?.number != number })
+      token: token, isDisconnected: { [weak self] in self?.operations[id]?.number != number },
+      level: level)
     backlog.start { [weak self, api] in
       guard !caller.isDisconnected() else { return }
       Deferred<[UInt8]>.run { [weak self] in

@@ -83,6 +83,9 @@ struct MCPHandler: ProtocolHandler {
     var call = OperationCall(token: try? incoming.token())
     call.isDisconnected = incoming.isDisconnected
     call.entry = incoming.entry
+    do throws(APIProblem) { call.level = try incoming.clientLevel() } catch {
+      throw MCPError(.invalidParameters, error.detail)
+    }
     let headers = incoming.request.headers
     if let text = headers[IncomingRequest.positionHeader] {
       guard !headers.isRepeated(IncomingRequest.positionHeader), let position = SwarmPosition(text)

@@ -78,7 +78,7 @@ final class CompletionRun {
               ? ": waiting\n\n" : format.progress(next))
         }
         pollUntilFinished(next, done: done)
-      case .failure(let problem): done(.failure(OpenAIError(problem)))
+      case .failure(let problem): done(.failure(OpenAIError(problem.afterWrite)))
       }
     }
     Deferred.run(receive) { () throws(APIProblem) in try poll(after: lastView) }
@@ -98,7 +98,9 @@ final class CompletionRun {
   }
 
   private func handler(for view: ConsultationView) -> PanelHandler {
-    api.service.panelHandler(
-      RequestContext(by: caller, path: [view.id], since: api.service.backend.now))
+    var context = RequestContext(by: caller, path: [view.id], since: api.service.backend.now)
+    // The run follows a consultation that this node has, so it needs no round to a majority.
+    context.options.consistency = "local"
+    return api.service.panelHandler(context)
   }
 }

@@ -91,7 +91,8 @@ enum OpenAIHandler: ProtocolHandler {
     var call = OperationCall(
       token: try incoming.token(), position: try incoming.position(),
       idempotencyKey: headers["Idempotency-Key"].flatMap { $0.isEmpty ? nil : $0 },
-      isDisconnected: incoming.isDisconnected, entry: incoming.entry)
+      isDisconnected: incoming.isDisconnected, entry: incoming.entry,
+      level: try incoming.clientLevel())
     call.body = extras.merging([
       "panel": .string(panel), "decide": rule.map { .string($0) } ?? extras["decide"],
       "chat": try format.chat(of: body), "join": attempt.map { $0 > 0 ? "recent" : "never" },

@@ -25,6 +25,8 @@ struct OperationCall {
   var isReserved = false
   /// The restrictions of the node that forwarded it.
   var entry = EntryPolicy()
+  /// The consistency level that the client has chosen for all its calls.
+  var level: WriteLevel?
 }
 
 /// The result of a call, as the endpoint's REST route would return it.
@@ -102,14 +104,16 @@ extension AgentAPI {
     let values = try endpoint.query.read(.object(query)).get()
     var options = CallOptions(of: values)
     options.idempotencyKey = call.idempotencyKey
+    options.adopt(call.level, for: endpoint)
     let access = endpoint.access(hasToken: call.token != nil) { values[$0] != nil }
     let timeout = route.positionTimeout(milliseconds: options.timeoutMilliseconds)
     return try service.reach(
       call.position, withinMilliseconds: timeout, canBeDropped: call.dropsPosition
     ).then {
       [self] () throws(APIProblem) in
-      try service.access.identify(
-        { () throws(APIProblem) in try call.requireToken() }, for: access, through: call.entry
+      try service.identify(
+        { () throws(APIProblem) in try call.requireToken() }, calling: endpoint, with: access,
+        through: call.entry, at: options.consistency.flatMap(WriteLevel.init)
       )
       .map { credentials throws(APIProblem) in
         let body = try call.read(endpoint.body)

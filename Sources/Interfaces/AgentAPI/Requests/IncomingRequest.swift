@@ -54,6 +54,17 @@ final class IncomingRequest {
     return position
   }
 
+  /// Parses the consistency level that the client has chosen for all its requests.
+  func clientLevel() throws(APIProblem) -> WriteLevel? {
+    guard let name = try header("X-Consistency") else { return nil }
+    return try CallOptions.level(name, field: "X-Consistency")
+  }
+
+  /// The level that the request or its client names. An invalid one is rejected later.
+  var chosenLevel: WriteLevel? {
+    (request.query("consistency") ?? request.headers["X-Consistency"]).flatMap(WriteLevel.init)
+  }
+
   /// The time to wait for the node to reach that position, in milliseconds.
   var positionTimeout: Int {
     guard let text = request.query("timeout"), let milliseconds = Int64(text),
@@ -193,15 +204,7 @@ final class IncomingRequest {
   /// Reads the call options from the query and headers.
   private func options(_ query: FieldValues) throws(APIProblem) -> CallOptions {
     var options = CallOptions(of: query)
-    if route.endpoint.isLaneWrite, let level = try header("X-Consistency") {
-      if let other = options.consistency, other != level {
-        throw APIProblem(
-          field: "X-Consistency", rule: "conflict",
-          "is \(level), but the query specifies \(other); set only one")
-      }
-      try CallOptions.level(level, field: "X-Consistency")
-      options.consistency = level
-    }
+    if route.endpoint.needsQuorum { options.adopt(try clientLevel(), for: route.endpoint) }
     guard route.endpoint.acceptsIdempotencyKey, let key = try header("Idempotency-Key") else {
       return options
     }

@@ -32,19 +32,22 @@ final class RPCSession: WebSocketSession {
   private let backlog: SocketBacklog
   private var credentials: Credentials
   private var token: [UInt8]?
+  /// The consistency level from the handshake, if any.
+  private let level: WriteLevel?
   private var subscriptions: [Topic: TopicSubscription] = [:]
   private var callCount = 0
   private var isClosed = false
 
   init(
     at api: AgentAPI, _ registry: TopicRegistry, on socket: any MessageSocket,
-    _ credentials: Credentials, _ token: [UInt8]?
+    _ credentials: Credentials, _ token: [UInt8]?, level: WriteLevel? = nil
   ) {
     self.api = api
     self.registry = registry
     self.socket = socket
     self.credentials = credentials
     self.token = token
+    self.level = level
     backlog = SocketBacklog(of: socket, api.admission.budget)
     socket.onDrained = { [weak self] in
       guard let self else { return }
@@ -283,6 +286,7 @@ final class RPCSession: WebSocketSession {
       call.idempotencyKey = key
     }
     call.token = token
+    call.level = level
     call.isDisconnected = { [weak self] in self?.isClosed ?? true }
     return call
   }

@@ -1,5 +1,6 @@
 internal import AgentService
 internal import HTTPServer
+internal import Records
 internal import ServiceKit
 
 extension Route {
@@ -27,12 +28,13 @@ struct WebSocketHandler: ProtocolHandler {
     let subprotocol = offersSubprotocol ? RPCSession.name : nil
     // Browsers cannot set this header, and send the token in their first message.
     let token = headers["Authorization"] == nil ? nil : try incoming.token()
+    let level = try incoming.clientLevel()
     return try api.service.access.identify(
       { () throws(APIProblem) in token ?? [] }, for: token == nil ? .always : .agentOrOperator
     ).map { credentials in
       .upgrade(
         WebSocketUpgrade(subprotocol: subprotocol) { socket in
-          RPCSession(at: api, registry, on: socket, credentials, token)
+          RPCSession(at: api, registry, on: socket, credentials, token, level: level)
         })
     }
   }

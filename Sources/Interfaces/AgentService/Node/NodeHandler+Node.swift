@@ -24,7 +24,7 @@ extension Endpoint<NodeHandler> {
     Endpoint(
       "listLanes", .init(.get, "/v1/lanes", sdk: "node.lanes"),
       "Lists the lanes (the nodes' signed, append-only logs) and their Merkle roots.", .open, .node,
-      policy: .read(of: .swarm).polled,
+      policy: .read(of: .swarm).polled.ofThisNode,
       NodeHandler.listLanes),
     Endpoint(
       "createTicket", .init(.post, "/v1/tickets", sdk: "members.invite", status: 201),

@@ -106,7 +106,10 @@ extension NodeStatus {
     ) {
       $0.lanesRoot
     },
-    Property("rowsDigest", note: "The digest of all rows. Equal on nodes with the same frontier.") {
+    Property(
+      "rowsDigest",
+      note: "The digest of all rows. Equal on nodes with the same release, frontier and ledger."
+    ) {
       $0.rowsDigest
     },
     Property("operations", note: "The number of operations applied.") { $0.operations },

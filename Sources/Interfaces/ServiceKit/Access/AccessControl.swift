@@ -27,6 +27,8 @@ package final class AccessControl {
   package static let tokenBytesMax = 200
   /// The time to wait for the agent of an unknown token to replicate.
   private static let tokenWaitMilliseconds: UInt64 = 250
+  /// The time after which a token that is still unknown is rejected.
+  private static let catchUpTime = TimeSpan.seconds(5)
   /// The limit on requests waiting with an unknown token. Further ones are rejected immediately,
   /// since any client can send any token.
   private static let tokenWaitsMax = 256
@@ -141,17 +143,23 @@ package final class AccessControl {
       .unauthenticated, "the token matches neither the \(operatorName) nor an agent on this node")
   }
 
-  /// Waits briefly for an agent to replicate.
+  /// Waits briefly for an agent to replicate, and then catches up with a majority if it has not.
   func awaitAgent(
     _ problem: APIProblem, _ find: @escaping () -> AgentSummary?
   ) throws(APIProblem) -> Deferred<AgentSummary> {
     guard tokenWaits < AccessControl.tokenWaitsMax else { throw problem }
     let lookup: Deferred<AgentSummary?> = .later { [self] done in
       tokenWaits += 1
-      let deadline = backend.now + .milliseconds(Self.tokenWaitMilliseconds)
+      let start = backend.now
+      let deadline = start + .milliseconds(Self.tokenWaitMilliseconds)
       backend.wait(for: .token, until: deadline, found: find) { [self] agent in
-        tokenWaits -= 1
-        done(.success(agent))
+        let finish = { [self] (agent: AgentSummary?) in
+          tokenWaits -= 1
+          done(.success(agent))
+        }
+        let mayBeBehind = backend.hasQuorum && !backend.isCurrent(since: start)
+        guard agent == nil, mayBeBehind else { return finish(agent) }
+        backend.catchUp(since: start, until: start + Self.catchUpTime) { _ in finish(find()) }
       }
     }
     return try lookup.map { agent throws(APIProblem) in

@@ -25,9 +25,9 @@ package enum Access: Sendable {
 
 /// The state that an endpoint reads or writes.
 package enum EndpointKind: Sendable {
-  /// Reads this node's local state.
+  /// Reads this node's state, or its replica of a swarm.
   case node
-  /// Reads local state, or final state on request.
+  /// Reads the replica, or final state on request.
   case nodeOrLedger
   /// Reads the final ledger.
   case ledger
@@ -199,7 +199,8 @@ extension Endpoint {
     run: @escaping (Handler, FieldValues) throws(APIProblem) -> Deferred<Output>
   ) {
     let version = policy.minimumVersion ?? 0
-    let query = ObjectRule(name, query + CallOptions.rules(for: kind))
+    let needsQuorum = binding != nil && policy.needsQuorum(as: kind)
+    let query = ObjectRule(name, query + CallOptions.rules(for: kind, needsQuorum: needsQuorum))
     let isWrite = kind == .lane || kind == .command
     let isGated = isWrite || max(version, (body ?? query).highestVersion) > 0
     self.init(
@@ -209,11 +210,15 @@ extension Endpoint {
       query: query, body: body, result: result,
       isSecret: isSecret, acceptsIdempotencyKey: isWrite || changesNode,
       problems: problems + (isGated ? [.notReady] : [])
+        + (needsQuorum ? [.noQuorum, .notReady] : [])
         + (binding?.path.contains("{questionId}") == true ? [.questionExpired] : []), run: run)
   }
 
   /// Whether it changes replicated state, which a read-only node refuses.
   package var isWrite: Bool { kind == .lane || kind == .command }
+
+  /// Whether its requests need a majority of the swarm's voters unless they are `local`.
+  package var needsQuorum: Bool { binding != nil && policy.needsQuorum(as: kind) }
 
   /// The bytes to reserve for its result before it runs, given the request's `limit`.
   package func resultBytes(limit: Int64?) -> Int {

@@ -55,6 +55,18 @@ package struct EndpointPolicy: Sendable {
     case node
   }
 
+  /// The contact with a majority that a read of a swarm's tables needs, unless it is `local`.
+  private enum Freshness: Sendable {
+    /// The node catches up before the handler runs.
+    case round
+    /// The node catches up if the handler asks for it, or before it refuses the request.
+    case onDemand
+    /// As `onDemand` for a request with `waitMilliseconds`, and otherwise as `round`.
+    case roundUnlessWaiting
+    /// None: the read describes this node, or its result proves itself.
+    case none
+  }
+
   /// The audit log's record of a request by the operator.
   package enum Audit: Sendable {
     case none
@@ -75,6 +87,9 @@ package struct EndpointPolicy: Sendable {
   package var minimumVersion: UInt16?
   /// Whether the endpoint is polled or waits long, and so would distort the node's latency history.
   package private(set) var isPolled = false
+  private var freshness = Freshness.round
+  /// Whether it reads the ledger's panels. Other reads of the ledger state their height instead.
+  package private(set) var readsPanels = false
   /// Whether its result can fill a page although it has no `limit`.
   private(set) var isLarge = false
   /// Whether its result needs no reservation of memory, whatever its `limit`.
@@ -113,8 +128,14 @@ package struct EndpointPolicy: Sendable {
   package static let gateway = read(of: .node)
 
   package var polled: Self { with { $0.isPolled = true } }
+  package var withoutRound: Self { with { $0.freshness = .onDemand } }
+  package var ofThisNode: Self { with { $0.freshness = .none } }
+  package var ofPanels: Self { with { $0.readsPanels = true } }
   package var large: Self { with { $0.isLarge = true } }
   package var small: Self { with { $0.isSmall = true } }
+
+  /// The policy of a long poll, whose wait ends when the write that it waits for arrives.
+  package var withoutRoundIfWaiting: Self { with { $0.freshness = .roundUnlessWaiting } }
 
   /// The policy of a command that every protocol version has, and that a cluster below the floor
   /// needs to regain the quorum that raises its version.
@@ -128,6 +149,26 @@ package struct EndpointPolicy: Sendable {
     -> Self
   {
     with { $0.adjust = adjust }
+  }
+
+  /// Whether the requests of an endpoint need a majority of the voters unless they are `local`.
+  func needsQuorum(as kind: EndpointKind) -> Bool {
+    switch kind {
+    case .lane, .nodeOrLedger: true
+    case .node: availability == .swarm && freshness != .none
+    case .ledger: readsPanels
+    case .control, .command: false
+    }
+  }
+
+  /// Whether the node catches up with a majority before it runs a read with these fields.
+  package func beginsWithRound(_ values: FieldValues) -> Bool {
+    switch freshness {
+    case .round: true
+    case .roundUnlessWaiting:
+      if case .integer(1...)? = values["waitMilliseconds"] { false } else { true }
+    case .onDemand, .none: false
+    }
   }
 
   /// Returns the policy for one request.

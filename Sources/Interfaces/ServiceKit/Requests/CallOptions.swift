@@ -9,6 +9,8 @@ package struct CallOptions: Request {
 
   /// The requested consistency level; the valid values depend on the endpoint's kind.
   package var consistency: String?
+  /// The level of a request that names none. `RequestPipeline` sets it.
+  package var defaultLevel = WriteLevel.quorum
   package var timeoutMilliseconds = 5_000
   /// A client-chosen key that is the same in every retry of the request.
   package var idempotencyKey: String?
@@ -24,17 +26,23 @@ package struct CallOptions: Request {
   private static let lane: [Field<CallOptions>] = [
     Field(
       "consistency", .choice(WriteLevel.allCases.map(\.rawValue)), \.consistency,
-      defaultValue: "local",
-      "The consistency level to reach before responding. Equivalent to X-Consistency. Closing a"
-        + " question defaults to final."),
+      defaultValue: "quorum",
+      "The consistency level to reach before responding. Closing a question defaults to final."),
     Field(
       "timeout", .integer(timeouts), \.timeoutMilliseconds, defaultValue: "5000",
       "The time to wait for the consistency level, in milliseconds, before returning 504."),
   ]
+  private static let readNote =
+    "quorum reflects all acknowledged quorum writes; local reads this node and may be stale"
+  private static let read: [Field<CallOptions>] = [
+    Field(
+      "consistency", .choice(["local", "quorum"]), \.consistency, defaultValue: "quorum",
+      readNote + ".")
+  ]
   private static let ledger: [Field<CallOptions>] = [
     Field(
-      "consistency", .choice(["local", "final"]), \.consistency, defaultValue: "local",
-      "local reads this node's tentative state; final reads finalized state, with its height.")
+      "consistency", .choice(WriteLevel.allCases.map(\.rawValue)), \.consistency,
+      defaultValue: "quorum", readNote + "; final reads finalized state, with its height.")
   ]
   private static let command: [Field<CallOptions>] = [
     Field(
@@ -51,10 +59,10 @@ package struct CallOptions: Request {
     ] + command
 
   /// Returns the parameters common to all endpoints of a kind.
-  package static func rules(for kind: EndpointKind) -> [FieldRule] {
+  static func rules(for kind: EndpointKind, needsQuorum: Bool) -> [FieldRule] {
     let fields =
       switch kind {
-      case .node, .ledger: [] as [Field<CallOptions>]
+      case .node, .ledger: needsQuorum ? read : []
       case .nodeOrLedger: ledger
       case .lane: lane
       case .control: control
@@ -63,8 +71,15 @@ package struct CallOptions: Request {
     return fields.map(\.rule)
   }
 
-  /// The level that a write must reach.
-  package var level: WriteLevel { consistency.flatMap(WriteLevel.init) ?? .local }
+  /// The level that a write must reach, or that a read must reflect.
+  package var level: WriteLevel { consistency.flatMap(WriteLevel.init) ?? defaultLevel }
+
+  /// Applies the level that a client has chosen for all its requests, unless this one names its
+  /// own. A read at `final` has another result, so only the request itself can ask for it.
+  package mutating func adopt(_ level: WriteLevel?, for endpoint: Endpoint<some Any>) {
+    guard let level, consistency == nil, endpoint.needsQuorum else { return }
+    consistency = (endpoint.kind == .lane ? level : min(level, .quorum)).rawValue
+  }
 
   /// Parses a consistency level, with a distinct error for `ordered`, which lane writes do not
   /// offer.

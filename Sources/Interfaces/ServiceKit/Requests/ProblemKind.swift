@@ -36,6 +36,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case overloaded = "overloaded"
   case notReady = "not-ready"
   case noLeader = "no-leader"
+  case noQuorum = "no-quorum"
   case noFinality = "no-finality"
   case outcomeUnknown = "outcome-unknown"
   case limitReached = "limit-reached"
@@ -85,7 +86,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .invalid, .idempotencyMismatch: 422
     case .tooManyWrites, .panelBusy: 429
     case .storageFailed: 500
-    case .overloaded, .notReady, .noLeader, .noFinality: 503
+    case .overloaded, .notReady, .noLeader, .noQuorum, .noFinality: 503
     case .outcomeUnknown: 504
     case .limitReached, .swarmFull: 507
     }
@@ -131,6 +132,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .overloaded, .panelBusy: "The node is overloaded"
     case .notReady: "The node is not ready"
     case .noLeader: "No Raft leader accepted the request in time"
+    case .noQuorum: "The node cannot reach a majority"
     case .noFinality: "Finality is unavailable on this node"
     case .outcomeUnknown: "The request timed out and the write's outcome is unknown"
     case .limitReached: "A cluster limit is reached"

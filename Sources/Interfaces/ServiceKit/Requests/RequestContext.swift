@@ -31,6 +31,8 @@ package struct RequestContext {
   package var assignedID: IdempotentID?
   /// The idempotency ID and fingerprint that `write` records; set only inside `LaneWrite.once`.
   var keyedRequest: KeyedRequest?
+  /// Whether the request has written.
+  package let progress = WriteProgress()
   /// The objects that the request has locked.
   var locks: HeldObjects?
   /// Whether the response includes the receipts of a write that became final and was accepted.

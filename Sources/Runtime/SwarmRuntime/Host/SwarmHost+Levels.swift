@@ -8,18 +8,19 @@ extension SwarmHost {
   /// The time without a response after which a node that knows no leader does not count on a peer.
   private static let silenceMax = TimeSpan.seconds(1)
 
+  /// Whether a majority of the voters may be reachable. A peer that responds counts before the
+  /// failure detector has noticed, so that requests succeed as soon as a partition heals.
+  package var hasQuorum: Bool {
+    node.isQuorum { member in
+      isResponsive(member) || links.silence(of: member).map { $0 < Self.silenceMax } ?? false
+    }
+  }
+
   package var servedLevels: ServedLevels {
     let isStalled = (diskStall ?? .zero) >= DiskDeadline.stallMax
     let isLeaving = node.isDeparting || isLeavingCluster
     guard isRunning, !isDiskFull, !isStalled, !isLeaving else { return [] }
     let hasLeader = node.leaderKnownSince != nil
-    // An isolated node suspects itself first, so its failure detector takes many seconds. Raft
-    // notices at once, and so tells when silence means a partition.
-    func isResponsive(_ member: NodeID) -> Bool {
-      guard links.isReachable(member) else { return false }
-      guard !hasLeader, let silence = links.silence(of: member) else { return true }
-      return silence < Self.silenceMax
-    }
     var levels: ServedLevels = hasLeader ? [.local, .ordered] : .local
     if node.isQuorum(isResponsive) { levels.insert(.quorum) }
     if let validators = currentValidators, finalityBlocker == nil,
@@ -28,5 +29,13 @@ extension SwarmHost {
       levels.insert(.final)
     }
     return levels
+  }
+
+  /// An isolated node suspects itself first, so its failure detector takes many seconds. Raft
+  /// notices at once, and so tells when silence means a partition.
+  private func isResponsive(_ member: NodeID) -> Bool {
+    guard links.isReachable(member) else { return false }
+    guard node.leaderKnownSince == nil, let silence = links.silence(of: member) else { return true }
+    return silence < Self.silenceMax
   }
 }

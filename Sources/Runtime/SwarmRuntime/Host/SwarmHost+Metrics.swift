@@ -106,6 +106,8 @@ extension SwarmCounters: MetricSource {
     "swarmoracle_bundles_refused_total": Metric(
       "Bundles rejected as forged or malformed.", \.bundlesRefused),
     "swarmoracle_pulls_served_total": Metric("Bundle ranges served to peers.", \.pullsServed),
+    "swarmoracle_position_requests_total": Metric(
+      "Requests to voters with which reads caught up.", \.positionRequests),
     "swarmoracle_finality_frames_dropped_total": Metric(
       "BFT messages dropped because the verification queue was full.", \.finalityFramesDropped
     ),

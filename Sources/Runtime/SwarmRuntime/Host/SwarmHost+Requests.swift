@@ -79,6 +79,7 @@ extension SwarmHost {
 
   /// Processes a frame of a response, if the request is this swarm's.
   package func receiveResponse(_ frame: [UInt8], _ id: RequestID) {
+    if barrier.receive(frame, id) { return }
     if let memories, memories.receive(frame, id) { return }
     if arrivals.receive(frame, id) { return }
     guard let (pull, peer, byteCount) = pulls[id] else {
@@ -101,6 +102,7 @@ extension SwarmHost {
 
   /// Processes the end of a response, if the request is this swarm's.
   package func endResponse(_ id: RequestID, _ reason: ResponseEnd) {
+    if barrier.end(id) { return }
     arrivals.requests[id]?.isDone = true
     if let memories, memories.end(id, reason) { return }
     if let event = snapshotRequests.end(id, reason) { reopening?.relay.post(event) }
@@ -125,7 +127,7 @@ extension SwarmHost {
     case .snapshot: serveSnapshot(body, id)
     case .backup: backup?.serve(try BackupRequest(decoding: body), id)
     case .arrival: try serveArrival(body, id)
-    case .position: links.respond(id, Array(durablePosition.description.utf8))
+    case .position: try barrier.serve(body, id)
     case .escrows:
       let answers = try HiddenAnswerBatch(decoding: body).answers
       // Two nodes that leave together must not count on each other.
