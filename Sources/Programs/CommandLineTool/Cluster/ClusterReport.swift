@@ -203,11 +203,12 @@ package struct ClusterReport: Sendable {
 
   /// Whether all responding nodes have the same roots; `nil` if none responded.
   package var areRootsEqual: Bool? {
-    let states = members.compactMap(\.status?.state)
-    guard let first = states.first else { return nil }
-    return states.allSatisfy {
-      $0.lanesRoot == first.lanesRoot && $0.rowsDigest == first.rowsDigest
-    }
+    let statuses = members.compactMap(\.status)
+    guard !statuses.isEmpty else { return nil }
+    // Releases may derive different rows from the same lanes.
+    let releases = Dictionary(grouping: statuses, by: \.version).values
+    return Set(statuses.map(\.state.lanesRoot)).count == 1
+      && releases.allSatisfy { Set($0.map(\.state.rowsDigest)).count == 1 }
   }
 
   /// Returns a node's membership state as seen by its observer.
