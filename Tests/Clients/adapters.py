@@ -80,7 +80,7 @@ class AdapterTest(unittest.IsolatedAsyncioTestCase):
                 self.assertEqual(store.list_namespaces(**options), filled.list_namespaces(**options))
 
     def test_a_filtered_search_is_one_request(self):
-        writer, reader = Store(self.clients[0]), Store(self.clients[1], fresh=True)
+        writer, reader = Store(self.clients[0]), Store(self.clients[1])
         values = [{"text": "tea", "n": n, "id": uuid.UUID(int=n), "at": datetime(2000 + n, 1, 1)} for n in range(300)]
         writer.batch(PutOp(("a",), str(value["n"]), value) for value in values)
         self.assertEqual(reader.get(("a",), "7").value["at"], "2007-01-01T00:00:00")

@@ -46,6 +46,9 @@ class Embedded(unittest.TestCase):
             with self.assertRaises(SwarmOracleError):
                 pinned.questions.ask("Is a minority final?", consistency="final", timeout=1)
             written = pinned.questions.ask("Is a minority available?", consistency="local")
+            self.assertRaises(swarmoracle.NoQuorum, pinned.questions.get, written.id)
+            staying = cluster.client(node=leader, consistency="local")
+            self.assertEqual(staying.questions.get(written.id).id, written.id)
             other = cluster.client(node=leader % 4 + 1, failover=False)
             self.assertRaises(swarmoracle.NotFound, other.questions.get, written.id)
             cluster.heal()

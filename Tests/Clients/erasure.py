@@ -408,7 +408,7 @@ class Roles(ErasureCase):
         for member in others:
             self.write("POST", f"{path}/answers", {"value": "Oslo"}, member)
             self.write("PUT", f"{consultation}/steps/0", {"value": "yes"}, member)
-        self.assertEqual(self.read(f"{path}/consensus")["phase"], "CONSENSUS")
+        self.assertEqual(self.read(f"{path}/consensus?waitMilliseconds=30000")["phase"], "CONSENSUS")
         self.assertEqual(self.read(consultation)["phase"], "decided")
 
     def test_an_erased_member_that_called_no_tool_is_graded_right(self):

@@ -27,7 +27,7 @@ import swarmoracle
 from local_cluster import HTTP, PROGRAM, eventually
 from mock_models import Models, Panel
 from ports import free_port
-from swarmoracle import NoFinality, NotFound, SwarmOracle, SwarmOracleError
+from swarmoracle import NoFinality, NoQuorum, NotFound, SwarmOracle, SwarmOracleError
 
 HERE = Path(__file__).resolve().parent
 DRIVERS = {
@@ -35,7 +35,7 @@ DRIVERS = {
     "javascript": ["node", HERE / "JavaScript/failover-driver.mjs"],
     "swift": [Path(PROGRAM).with_name("FailoverDriver")],
 }
-WRITES = ["local", "quorum", "final"]
+WRITES = ["default", "local", "quorum", "final"]
 CALLS = ["read", *WRITES, "stream", "watch", "lock"]
 
 
@@ -132,10 +132,10 @@ class Table(Calls):
     def test_behind_a_proxy(self):
         url = self.proxy()
         self.check(self.isolate, [url])
-        # Without a quorum anywhere, clients that know nothing of the rule are still served.
+        # Without a quorum anywhere, clients that know nothing of the rule are still served at `local`.
         self.cluster.partition(1, 2, 3, 4)
         for _ in range(8):
-            self.assertEqual(HTTP.get(f"{url}/v1/questions").status_code, 200)
+            self.assertEqual(HTTP.get(f"{url}/v1/questions?consistency=local").status_code, 200)
 
     def test_a_proxy_sends_plain_clients_to_the_quorum(self):
         url = self.proxy()
@@ -190,11 +190,24 @@ class Rule(Case):
     def test_a_client_stays_if_it_asks_to_or_reaches_no_better_node(self):
         self.isolate()
         unreachable = [self.cluster.urls[0], f"http://127.0.0.1:{free_port()}"]
-        for client in self.client(unreachable), self.client(prefer_quorum=False), self.cluster.client(self.token):
+        for client in (
+            self.client(unreachable, consistency="local"),
+            self.client(prefer_quorum=False, consistency="local"),
+            self.cluster.client(self.token, consistency="local"),
+        ):
             question = client.questions.ask("Is this side available?").id
+            self.assertEqual(client.questions.get(question).id, question)
             self.assertEqual(self.node_of(client), 1)
             self.assertRaises(NotFound, self.majority.questions.get, question)
             self.assertRaises(NoFinality, client.questions.ask, "Is this final?", consistency="final")
+
+    def test_a_default_client_leaves_a_minority_or_is_told_how_to_stay(self):
+        self.isolate()
+        question = self.client(prefer_quorum=False).questions.ask("Does this reach the majority?").id
+        self.assertEqual(self.majority.questions.get(question).id, question)
+        client = self.client([self.cluster.urls[0], f"http://127.0.0.1:{free_port()}"], timeout=3_600)
+        for call in client.agents.me, lambda: client.questions.ask("Is this refused?"):
+            self.assertRaisesRegex(NoQuorum, 'consistency="local"', call)
 
     def test_nobody_moves_between_equal_sides_or_during_an_election(self):
         leader = self.cluster.leader()
@@ -232,7 +245,7 @@ class Rule(Case):
     def test_a_client_never_moves_to_another_cluster_but_follows_its_replacement(self):
         other = self.enterContext(swarmoracle.local(1, executable=PROGRAM))
         other.operator().agents.register("worker", api_key=self.token)
-        client = self.client([self.cluster.urls[0], other.urls[0]], timeout=3)
+        client = self.client([self.cluster.urls[0], other.urls[0]], timeout=3, consistency="local")
         client.agents.me()
         self.isolate()
         client.questions.ask("Is this asked in the first cluster?")
@@ -252,7 +265,7 @@ class Rule(Case):
         client.agents.me()
         self.cluster.run("cluster", "partition", "1/2,3,4")
         client.prefer_quorum = False
-        client.questions.ask("Has this left the node?")
+        client.questions.ask("Has this left the node?", consistency="local")
         position = client.position
         self.cluster.kill(1)
         with self.assertLogs("swarmoracle") as logs:
@@ -327,6 +340,33 @@ class Programs(Case):
         command = self.start(PROGRAM, "agent", "show", question, *repeated, stderr=subprocess.PIPE)
         self.assertIn("only the last --api", command.stderr.read())
         self.assertEqual(command.wait(), 1)
+
+    def test_commands_and_the_mcp_bridge_work_in_a_minority_only_at_local(self):
+        question = self.ask()
+        self.client().questions.get(question)
+        self.isolate()
+        pinned = {"urls": self.cluster.urls[:1], "stderr": subprocess.STDOUT}
+        for command in (
+            ["agent", "show", question[:8]],
+            ["agent", "list"],
+            ["explain", question],
+            ["agent", "ask", "Is this side available?"],
+            ["agent", "run", "--once", "--exec", "echo", "yes"],
+        ):
+            with self.subTest(command=command):
+                refused = self.start(PROGRAM, *command, **pinned)
+                self.assertIn("pass --consistency local", refused.stdout.read())
+                self.assertEqual(refused.wait(), 1)
+                chosen = self.start(PROGRAM, *command[:2], "--consistency", "local", *command[2:], **pinned)
+                self.assertEqual(chosen.wait(), 0, chosen.stdout.read())
+        arguments = {"kind": "insight", "text": "This side is cut off."}
+        request = {"jsonrpc": "2.0", "id": 1, "method": "tools/call"}
+        request["params"] = {"name": "remember", "arguments": arguments}
+        for options in [], ["--consistency", "local"]:
+            bridge = self.start(PROGRAM, "mcp", *options, **pinned)
+            bridge.stdin.write(json.dumps(request) + "\n")
+            response = bridge.stdout.readline()
+            self.assertEqual(["isError" in response, "--consistency local" in response], [not options] * 2, response)
 
 
 if __name__ == "__main__":

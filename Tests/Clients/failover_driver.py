@@ -63,6 +63,7 @@ def run(call, body):
 
 CALLS = {"read": lambda swarm: swarm.questions.get(await_fault()).id, "stream": stream, "watch": watch, "lock": lock}
 CALLS |= {level: lambda swarm, level=level: write(swarm, level) for level in ("local", "quorum", "final")}
+CALLS["default"] = lambda swarm: write(swarm, None)
 logging.getLogger("swarmoracle").addHandler(Moves())
 for name, function in CALLS.items():
     threading.Thread(target=run, args=(name, function), name=name).start()

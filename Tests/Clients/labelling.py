@@ -51,7 +51,7 @@ class Case(RecoveryCase):
         return question
 
     def rows(self, node=1):
-        page = HTTP.get(f"{self.apis[node - 1]}/v1/questions?tag=job&include=outcomes")
+        page = HTTP.get(f"{self.apis[node - 1]}/v1/questions?tag=job&include=outcomes&consistency=local")
         return page.raise_for_status().json()["questions"]
 
     def expect_truth(self, value, replaced, right):
@@ -113,7 +113,8 @@ class Rows(Case):
         self.post(f"{path}?consistency=final", {"value": 1}).raise_for_status()
         self.tool("cluster partition 1/2,3,4 --wait")
         # The isolated node's correction has the smaller stamp, and the ledger takes the other.
-        self.assertEqual(self.post(f"{path}?timeout=500", {"value": 2, "replaces": 1}).status_code, 504)
+        isolated = self.post(f"{path}?consistency=final&timeout=500", {"value": 2, "replaces": 1})
+        self.assertEqual(isolated.status_code, 504)
         self.post(f"{path}?timeout=20000", {"value": 3, "replaces": 1}, "rival", 2).raise_for_status()
         self.tool("cluster heal --wait")
         self.expect_truth("3", ["1"], ["cyd"])
@@ -134,7 +135,7 @@ class Rows(Case):
         self.tool("cluster partition 1/2,3,4 --wait")
         with ThreadPoolExecutor() as pool:
             first, second = ({"value": "Paris", "replaces": "Paris", "aliases": [name]} for name in ("Lutece", "Pana"))
-            isolated = pool.submit(self.post, f"{path}?timeout=25000", first)
+            isolated = pool.submit(self.post, f"{path}?consistency=final&timeout=25000", first)
             eventually(lambda: "corrections" in self.rows()[0]["resolution"])
             self.post(f"{path}?timeout=20000", second, "rival", 2).raise_for_status()
             self.tool("cluster heal --wait")

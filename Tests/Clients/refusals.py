@@ -5,6 +5,7 @@
 
 import unittest
 from collections import Counter
+from datetime import UTC, datetime
 
 from local_cluster import eventually
 from recovery import RecoveryCase
@@ -185,7 +186,8 @@ class RetriedAsks(Case):
         ask = {"type": "boolean", "deadline_seconds": 6, "idempotency_key": "once"}
         self.tool(f"cluster partition 1,2,3/{ISOLATED} --wait")
         self.question = self.client("asker", ISOLATED).questions.ask("Retried?", consistency="local", **ask).id
-        eventually(lambda: self.read(f"/questions/{self.question}", ISOLATED)["phase"] != "OPEN")
+        deadline = self.read(f"/questions/{self.question}?consistency=local", ISOLATED)["deadline"]
+        eventually(lambda: datetime.now(UTC) > datetime.fromisoformat(deadline))
         retry = self.client("asker").questions.ask("Retried?", consistency="final", **ask)
         self.assertEqual(retry.id, self.question)
         for name in ACCEPTED:

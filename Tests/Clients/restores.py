@@ -93,7 +93,7 @@ class Newest(RestoreCase):
         agent = self.register("main")
         self.tool("cluster stop 2")
         for _ in range(3):
-            self.call(agent, "POST", "/questions", {"text": "Is this only in one archive?"})
+            self.call(agent, "POST", "/questions?consistency=local", {"text": "Is this only in one archive?"})
             self.tool("backup create swarm/node-1 --to archives")
         file = min(self.home.glob("archives/*-inc.soar"), key=lambda file: file.stat().st_mtime)
         file.write_bytes(file.read_bytes()[:-40])

@@ -196,7 +196,7 @@ class Memories(Case):
         left.remember("Creates the space", consistency="final")
         right.refresh()
         self.cluster.partition([1, 2])
-        loser, winner = (side.remember("Draft", key="k").id for side in (left, right))
+        loser, winner = (side.remember("Draft", key="k", consistency="local").id for side in (left, right))
         self.assertRaises(SwarmOracleError, left.refresh, timeout=2)
         self.cluster.heal()
         eventually(lambda: right.get(loser).replaced_by == winner, ignoring=NotFound)
@@ -215,7 +215,7 @@ class Memories(Case):
         self.cluster.run("cluster", "slow", 1, "--delay", "30ms")
         writer, readers = self.at(1), [self.at(node) for node in (2, 3, 4)]
         for number, reader in enumerate(readers * 7):
-            writer.remember(f"Version {number}", key="k")
+            writer.remember(f"Version {number}", key="k", consistency="local")
             eventually(lambda reader=reader: refresh_in_time(reader))
             self.assertEqual([one.text for one in reader.list(key="k")], [f"Version {number}"])
 

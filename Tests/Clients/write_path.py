@@ -114,7 +114,8 @@ class WritePath(Case):
         self.until(lambda: self.send("GET", paths[1]))
         self.tool("cluster partition 1,2,3/4")
         self.token = agents[0]["apiKey"]
-        self.send("POST", f"{paths[1]}/answers", {"value": "Lyon", "reasoning": "It displaces a packed one."}, 3)
+        displacing = {"value": "Lyon", "reasoning": "It displaces a packed one."}
+        self.send("POST", f"{paths[1]}/answers?consistency=local", displacing, 3)
         for agent in agents:
             self.token = agent["apiKey"]
             for path in paths:

@@ -15,7 +15,8 @@ enum FailoverDriver {
 
   static func main() {
     let calls: [(String, @Sendable (SwarmClient) throws -> String)] = [
-      ("read", read), ("local", { try write($0, at: "local") }),
+      ("read", read), ("default", { try write($0, at: nil) }),
+      ("local", { try write($0, at: "local") }),
       ("quorum", { try write($0, at: "quorum") }), ("final", { try write($0, at: "final") }),
       ("stream", stream), ("watch", watch), ("lock", lock),
     ]
@@ -62,9 +63,9 @@ enum FailoverDriver {
     try swarm.get("/v1/questions/\(awaitFault())", as: Named.self).id
   }
 
-  private static func write(_ swarm: SwarmClient, at level: String) throws -> String {
+  private static func write(_ swarm: SwarmClient, at level: String?) throws -> String {
     awaitFault()
-    let path = "/v1/questions?consistency=\(level)"
+    let path = "/v1/questions" + (level.map { "?consistency=\($0)" } ?? "")
     return try swarm.send(["text": "Is this written?"], to: path, as: Named.self).id
   }
 

@@ -11,8 +11,11 @@ export class SwarmOracleError extends Error {
   /** The last part of the problem's type, such as "already-answered"; or "unreachable", "closed".
    * With a signing key also "verification-failure": no node proved its response, though a write may have
    * been applied; and "inconclusive": a faulty node could have chosen the winner by omitting answers.
-   * From `serve` also "journal-failed": the journal of statements cannot be read or written. */
+   * From `serve` also "journal-failed": the journal of statements cannot be read or written.
+   * From `outcome` also "outcome-timeout": the question is not settled yet. */
   kind: ErrorKind | "verification-failure" | "inconclusive" | "journal-failed";
+  /** For "outcome-timeout", the tentative outcome, whose leader can still change. */
+  outcome?: TentativeOutcome;
   /** For "inconclusive", what the call would have returned. */
   result?: unknown;
   status?: number;
@@ -170,6 +173,9 @@ export class SwarmOracle {
       /** Whether to leave a node that is cut off for one with a quorum. With `false` the client stays on
        * its side of a partition. Default: SWARMORACLE_PREFER_QUORUM, or `true`. */
       preferQuorum?: boolean;
+      /** The level of the reads and writes that name none; "local" also works without a quorum. By default
+       * the node decides. */
+      consistency?: "local" | "quorum";
       onFailover?: (event: Failover) => void;
     },
   );
@@ -177,6 +183,7 @@ export class SwarmOracle {
   position: string | undefined;
   allowInconclusive: boolean;
   preferQuorum: boolean;
+  consistency: "local" | "quorum" | undefined;
   onFailover: ((event: Failover) => void) | undefined;
   call(
     method: string,
@@ -192,6 +199,7 @@ export class SwarmOracle {
   ): Promise<unknown>;
   /** Adds the other members to the nodes that the client fails over to, and returns all URLs. */
   discover(options?: CallOptions): Promise<string[]>;
+  /** Waits until a question is settled. Rejects with "outcome-timeout" after `timeout`, 60 s by default. */
   outcome(questionId: string, options?: CallOptions): Promise<TentativeOutcome>;
   /** Answers the agent's questions and debates with a function, and shares them with its other processes.
    * Resolves once `signal` has aborted and the calls in progress have ended. Rejects if a node refuses to

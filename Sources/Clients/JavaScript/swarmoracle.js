@@ -3,7 +3,7 @@
 //
 //   const swarm = new SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], { token });
 //   const question = await swarm.questions.ask("What is the capital of Australia?");
-//   console.log((await swarm.outcome(question.id)).winner);
+//   console.log((await swarm.outcome(question.id)).answer);
 
 // Loads a module of Node on first use: a top-level await would break `require`, and a static import
 // would break browsers and their bundlers.
@@ -55,6 +55,8 @@ const silenceMilliseconds = 40_000;
 const eventLengthMax = 16 << 20;
 const rememberedMax = 100_000;
 const allLevels = ["local", "quorum", "final", "ordered"];
+// The refusals for lack of a quorum after which a call stops waiting for one. They outlast a node's restart.
+const quorumRefusalsMax = 3;
 const surveyMilliseconds = 1_500;
 const surveyedMax = 16;
 // The least pause between surveys, and its ratio to the last one's duration: nodes that do not respond
@@ -105,6 +107,7 @@ export class SwarmOracle {
   // The origins whose certificates need SSL_CERT_FILE.
   #privateOrigins = new Set();
   #token;
+  #consistency;
   // The `source` of the signing key; once that is loaded, also its `key` and `token`.
   #keyFile;
   // The record of signed statements. Only a worker's client has one.
@@ -129,6 +132,7 @@ export class SwarmOracle {
     this.#timeout = timeout;
     /** Whether the client leaves a node that is cut off. Otherwise it stays on its side of a partition. */
     this.preferQuorum = options.preferQuorum ?? !/^(0|false)$/i.test(environment("SWARMORACLE_PREFER_QUORUM") ?? "");
+    this.consistency = options.consistency;
     /** Called when the client has moved to another node, or has dropped its consistency token. */
     this.onFailover = options.onFailover;
     if (token === undefined) signingKey ??= environment("SWARMORACLE_SIGNING_KEY");
@@ -155,6 +159,18 @@ export class SwarmOracle {
     this.locks.hold = (name, body, options) => this.#hold(name, body, options);
   }
 
+  /** The level of the reads and writes that name none. Without one, the node decides. */
+  get consistency() {
+    return this.#consistency;
+  }
+
+  set consistency(level) {
+    if (level != null && !["local", "quorum"].includes(level)) {
+      throw new RangeError(`a client's consistency is "local" or "quorum", not "${level}"`);
+    }
+    this.#consistency = level ?? undefined;
+  }
+
   /** The bearer token: an agent's `apiKey` or the operator token. */
   get token() {
     return this.#token ?? this.#keyFile?.token;
@@ -178,7 +194,7 @@ export class SwarmOracle {
   }
 
   async #send(method, path, options) {
-    const { query = {}, body, secret, text = false, signal } = options;
+    const { query = {}, body, secret, text = false, signal, consistency = this.#consistency } = options;
     const waiting = Math.max(Number((body ?? query).waitMilliseconds ?? (body ?? query).waitSeconds * 1_000) || 0, 0);
     const { timeout = this.#timeout + waiting } = options;
     const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
@@ -198,6 +214,7 @@ export class SwarmOracle {
       request.headers["Content-Type"] = "application/json";
     }
     if (key !== undefined) request.headers["Idempotency-Key"] = key;
+    if (consistency && !/[?&]consistency=/.test(target)) request.headers["X-Consistency"] = consistency;
     const isRead = options.read || method === "GET";
     const mayRepeat = isRead || key !== undefined;
     const longer = Math.max((Number(query.timeout) || 0) - nodeMilliseconds, 0);
@@ -251,12 +268,21 @@ export class SwarmOracle {
       const isReferral = tries.isReferral(error);
       if (response && !isReferral) failure = error;
       const reported = isReferral ? (failure ?? error) : error;
-      if (seeksFinality) await this.#ruleOutForFinality(tries, signal);
+      const isNoQuorum = error.kind === "no-quorum";
+      const lacksQuorum = isReferral && !failure ? tries.isCutOff : reported.kind === "no-quorum";
+      if (seeksFinality) await this.#ruleOut(tries, "final", signal);
+      if (isNoQuorum && this.#nodes.length > 1) await this.#ruleOut(tries, "quorum", signal);
       const pause = await this.#failed(tries, error, signal);
       if (pause === null && seeksFinality) throw withKey(error);
-      // The next call begins where this one would have gone on.
-      this.#preferred = tries.node;
-      if (pause === null) throw withKey(this.#end(reported, mayBeDone, key, troubles, timeout));
+      // The next call begins where this one would have gone on. Without a quorum anywhere, no other node is better.
+      if (pause !== null || !isNoQuorum) this.#preferred = tries.node;
+      if (pause === null) {
+        const last = this.#end(reported, mayBeDone, key, troubles, timeout);
+        if (lacksQuorum && consistency !== "local") {
+          last.message += '; to work without a quorum, create the client with { consistency: "local" }';
+        }
+        throw withKey(last);
+      }
       await this.#wait(pause, signal);
     }
   }
@@ -276,8 +302,8 @@ export class SwarmOracle {
     this.#nodes = [...new Set([...this.#nodes, ...urls])];
   }
 
-  /** Waits until a question is settled. After `timeout` milliseconds it returns the tentative
-   * outcome instead, so check `settled` and `phase`. */
+  /** Waits until a question is settled. After `timeout` milliseconds it throws "outcome-timeout",
+   * with the tentative outcome as `outcome`. */
   async outcome(questionId, { timeout = 60_000, signal } = {}) {
     const end = performance.now() + timeout;
     let waitsAtNode = true;
@@ -295,14 +321,18 @@ export class SwarmOracle {
       } catch (error) {
         // After a failover the wait restarts, and may outlast the timeout. A proxy may cut it short.
         const mayBeWaiting = error.kind === "unreachable" || passes(error);
-        if (!(wait > 0 && mayBeWaiting)) throw error;
+        if (wait <= 0 || !mayBeWaiting || error.kind === "no-quorum") throw error;
         waitsAtNode = false;
         continue;
       } finally {
         slots.release();
       }
       const now = performance.now();
-      if (outcome.settled || now >= end) return outcome;
+      if (outcome.settled) return outcome;
+      if (now >= end) {
+        const message = `question ${questionId} is not settled yet: wait longer, or close it`;
+        throw new SwarmOracleError("outcome-timeout", message, { outcome });
+      }
       const next = Math.min(sentAt + pause, end);
       if (next > now) await this.#wait(next - now, signal);
     }
@@ -345,6 +375,7 @@ export class SwarmOracle {
     const options = { token: "", swarm: this.#swarm, timeout: this.#timeout, preferQuorum: true, position, onFailover };
     const client = new SwarmOracle(this.#nodes, options);
     client.#token = this.#token;
+    client.#consistency = this.#consistency;
     client.#keyFile = this.#keyFile;
     client.#givenCount = this.#givenCount;
     client.#preferred = this.#preferred;
@@ -393,14 +424,17 @@ export class SwarmOracle {
     const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
     request.key = given && given !== freshKey ? given : random(crypto, 16);
     const route = { node: this.#preferred, asked: new Set(), visit: (node) => route.asked.add((route.node = node)) };
+    // A call at `local` needs no quorum for its reads either.
+    const consistency = query?.consistency === "local" ? "local" : this.#consistency;
     const nodes = {
-      send: (method, path, options) => this.#send(method, path, { ...options, timeout, signal, route }),
+      send: (method, path, options) => this.#send(method, path, { ...options, timeout, signal, route, consistency }),
       wait: (milliseconds) => this.#wait(milliseconds, signal),
       count: () => this.#nodes.length,
       prefer: (index) => (this.#preferred = index % this.#nodes.length),
       leave: (index) => this.#left(index, "its response has no proof"),
       isExhausted: (error) => (error.status ? passes(error) : ["unreachable", "closed", "outcome-unknown"].includes(error.kind)),
       givenCount: this.#givenCount,
+      consistency,
       route,
       signal,
     };
@@ -499,11 +533,11 @@ export class SwarmOracle {
 
   /** Whether the node has waited for the position in vain, or never will reach it. */
   #awaitsInVain(tries, error) {
-    const { position, offer } = tries.attempt;
+    const { position } = tries.attempt;
     if (!position) return false;
     if (error.kind !== "not-ready" || !error.message.includes("X-Position")) return isStale(error);
     // A client that stays at a node that is cut off may have the position from the other side.
-    const mayFind = offer && !offer.levels.includes("quorum") && this.#nodes.length > 1 && !this.preferQuorum;
+    const mayFind = tries.isCutOff && this.#nodes.length > 1 && !this.preferQuorum;
     const isFirst = !tries.hasWaited;
     tries.hasWaited = true;
     return !(mayFind && isFirst);
@@ -512,7 +546,8 @@ export class SwarmOracle {
   /** Turns to the next node; gives the milliseconds to wait before, or `null` when time is up. */
   async #failed(tries, error, signal) {
     const isForeign = tries.foreign.has(tries.node);
-    if ([503, 504].includes(error.status) && error.kind !== "no-finality" && !isForeign && tries.lacksLevels) {
+    const namesLevel = ["no-finality", "no-quorum"].includes(error.kind);
+    if ([503, 504].includes(error.status) && !namesLevel && !isForeign && tries.lacksLevels) {
       const pause = this.#moveToBest(tries, await this.#surveyed(tries, signal));
       return tries.left(performance.now()) > 0 ? pause : null;
     }
@@ -557,16 +592,16 @@ export class SwarmOracle {
     return Math.max(tries.ready[best] - now, 0);
   }
 
-  /** Leaves only the nodes that may have finality, so that the error comes promptly. */
-  async #ruleOutForFinality(tries, signal) {
-    if (tries.hasSurveyedFinality) return;
-    tries.hasSurveyedFinality = true;
+  /** Leaves only the nodes that may serve a level, so that the error comes promptly. */
+  async #ruleOut(tries, level, signal) {
+    if (tries.hasRuledOut) return;
+    tries.hasRuledOut = true;
     const { offers } = await this.#surveyed(tries, signal);
     const cluster = tries.attempt.offer?.cluster;
     for (const node of tries.ready.keys()) {
       const offer = offers.get(node);
-      const mayFinalize = offer ? offer.levels.includes("final") && offer.cluster === (cluster ?? offer.cluster) : offers.has(node);
-      if (!mayFinalize) tries.ready[node] = Infinity;
+      const mayServe = offer ? offer.levels.includes(level) && offer.cluster === (cluster ?? offer.cluster) : offers.has(node);
+      if (!mayServe) tries.ready[node] = Infinity;
     }
   }
 
@@ -953,7 +988,8 @@ class Tries {
     // The nodes whose last response was for the client's cluster, and for another.
     this.own = new Set();
     this.foreign = new Set();
-    this.hasSurveyedFinality = false;
+    this.hasRuledOut = false;
+    this.quorumRefusals = 0;
     this.hasWaited = false;
     this.stays = 0;
   }
@@ -962,6 +998,12 @@ class Tries {
   get lacksLevels() {
     const { offer, required } = this.attempt;
     return Boolean(offer) && required.some((level) => !offer.levels.includes(level));
+  }
+
+  /** Whether the last node has said that it has no quorum. */
+  get isCutOff() {
+    const { offer } = this.attempt;
+    return Boolean(offer) && !offer.levels.includes("quorum");
   }
 
   /** Whether the last node has merely declined the request because it does not meet `X-Require`. */
@@ -991,7 +1033,9 @@ class Tries {
   /** Turns to the next node; gives the milliseconds to wait before, or `null` when time is up. */
   failed(now, { kind, retryAfter: pause }) {
     this.isRefused ||= kind === "not-ready" && !this.attempt.offer;
-    if (kind === "read-only" || kind === "no-finality" || this.foreign.has(this.node)) pause = Infinity;
+    if (kind === "no-quorum") this.quorumRefusals += 1;
+    const staysCutOff = kind === "no-quorum" && this.quorumRefusals >= quorumRefusalsMax;
+    if (kind === "read-only" || kind === "no-finality" || staysCutOff || this.foreign.has(this.node)) pause = Infinity;
     if (!pause) {
       pause = Math.min(firstPause * 2 ** Math.min(this.failures[this.node], 10), longestPause);
       pause *= 1 - this.chance() / 4;
@@ -1400,8 +1444,11 @@ function unreachable(trouble, node) {
 }
 
 function unknown(error, advice, idempotencyKey) {
-  const message = `the write may have been applied (${error.message}); ${advice}`;
-  const { status, problem } = error;
+  // A refusal's status and text say that nothing was written, which is true only of its own attempt.
+  const isRefusal = ![undefined, 502, 504].includes(error.status);
+  const reason = isRefusal ? `a later attempt was refused: ${error.kind || error.status}` : error.message;
+  const message = `the write may have been applied (${reason}); ${advice}`;
+  const { status, problem } = isRefusal ? {} : error;
   return new SwarmOracleError("outcome-unknown", message, { status, problem, idempotencyKey });
 }
 

@@ -37,6 +37,10 @@ package final class APIClient {
   package var preferredIndex: Int
   /// By default the client stays on its side of a partition, as drills and benchmarks need.
   package var preference = NodePreference(prefersQuorum: false, pinsCluster: false)
+  /// The level of the requests that name none; with `nil` the node decides.
+  package var consistency: String?
+  /// The user's way to choose `local`, which an error names if there is no quorum.
+  package var localChoice: String?
   package var onFailover: ((Failover) -> Void)?
   /// Called after each attempt of a request, with the endpoint's index and its response, if any.
   package var onAttempt: ((_ node: Int, HTTPClientResponse?) -> Void)?
@@ -56,6 +60,8 @@ package final class APIClient {
   private let connection: ProcessLocal<HTTPConnection>
   private let isCancelled: @Sendable () -> Bool
   private var retryCounts = RetryCounts()
+  /// Whether a call fails promptly if no node has a quorum. Drills and benchmarks wait for one.
+  private var needsQuorumPromptly = false
   /// Whether an attempt of the current request may have taken effect.
   private var hasUnknownAttempt = false
   /// The last position returned by a node.
@@ -110,43 +116,9 @@ package final class APIClient {
   package func followingFailoverRule(prefersQuorum: Bool? = nil) -> APIClient {
     preference = NodePreference(
       prefersQuorum: prefersQuorum ?? Self.environment.prefersQuorum, pinsCluster: signer == nil)
+    needsQuorumPromptly = true
     return self
   }
-
-  /// Normalizes a user-supplied endpoint to a base URL.
-  package static func address(_ endpoint: String) -> String {
-    var text = endpoint
-    while text.hasSuffix("/") { text.removeLast() }
-    return text.contains("://") ? text : "http://\(text)"
-  }
-
-  /// Returns the address of a swarm at a node, which serves as an endpoint.
-  package static func address(_ endpoint: String, swarm: String?) -> String {
-    guard let swarm, swarm != "main" else { return endpoint }
-    return "\(split(address(endpoint)).node)/v1/swarms/\(escaped(swarm))"
-  }
-
-  /// Splits an endpoint into the node's address and the prefix of a swarm, if it has one.
-  package static func split(_ endpoint: String) -> (node: Substring, swarm: Substring) {
-    let end = endpoint.firstRange(of: "/v1/swarms/")?.lowerBound ?? endpoint.endIndex
-    return (endpoint[..<end], endpoint[end...])
-  }
-
-  /// Returns the URL of the web UI for an endpoint's swarm.
-  package static func page(at endpoint: String) -> String {
-    let (node, swarm) = split(endpoint)
-    return String(node) + (swarm.isEmpty ? "/" : swarm.replacing("/v1/swarms/", with: "/?swarm="))
-  }
-
-  /// Returns the URL of a path at an endpoint, within the endpoint's swarm.
-  package static func url(of path: String, at endpoint: String) -> String {
-    let (node, swarm) = split(endpoint)
-    return swarm.isEmpty || path.hasPrefix("/v1/swarms") || path.hasPrefix("/health")
-      ? node + path : endpoint + path.trimmingPrefix("/v1")
-  }
-
-  /// Percent-encodes a path segment or a query value.
-  package static func escaped(_ text: String) -> String { Coding.escaped(text) }
 
   private static let environment = ClientEnvironment()
 
@@ -161,9 +133,10 @@ package final class APIClient {
 
   // MARK: Requests
 
-  /// Returns the token and position headers of a request.
+  /// Returns the token, level and position headers of a request.
   func commonHeaders(for path: String) -> [HTTPField] {
     [
+      Self.level(in: path) == nil ? consistency.map { HTTPField("X-Consistency", $0) } : nil,
       token.map { HTTPField("Authorization", "Bearer \($0)") },
       Self.isAboutLease(path) ? nil : position.map { HTTPField("X-Position", $0) },
     ].compactMap(\.self)
@@ -223,6 +196,10 @@ package final class APIClient {
     _ method: String, _ path: String, _ body: JSONValue? = nil, key: String? = nil,
     retryPolicy: RetryPolicy? = nil
   ) throws -> JSONValue {
+    // A signed call at `local` needs no quorum for its reads either.
+    let ownLevel = consistency
+    defer { consistency = ownLevel }
+    if Self.level(in: path) == "local" { consistency = "local" }
     if let signer = try signer?.get(),
       let reply = try SignedCall(
         client: self, signer: signer, method: method, path: path, body: body ?? [:],
@@ -328,9 +305,12 @@ package final class APIClient {
     _ course: inout FailoverCourse, after refusal: APIRefusal, _ offer: NodeOffer?
   ) throws -> Bool {
     lastOffer = offer
-    switch course.step(
-      after: refusal.status, kind: refusal.kind, offer, from: preferredIndex, &preference)
-    {
+    let step =
+      refusal.lacksQuorum && needsQuorumPromptly
+      ? course.stepWithoutQuorum(at: preferredIndex, cluster: offer?.cluster)
+      : course.step(
+        after: refusal.status, kind: refusal.kind, offer, from: preferredIndex, &preference)
+    switch step {
     case .proceed: return false
     case .fail: throw refusal
     case .retry(let node):
@@ -347,10 +327,14 @@ package final class APIClient {
     hasUnknownAttempt = false
     do {
       return try retrying(method, path, body, headers, retryPolicy)
-    } catch let refusal as APIRefusal where refusal.status == 503 && hasUnknownAttempt {
-      // A 503 means that nothing was written, which is true only of the last attempt.
-      guard let key = headers.first(where: { $0.name == "Idempotency-Key" }) else { throw refusal }
-      throw refusal.warning(ofAttemptWith: key.value)
+    } catch let refusal as APIRefusal {
+      var error = refusal
+      if hasUnknownAttempt, method != "GET" {
+        error = refusal.afterUnknownAttempt(
+          key: headers.first { $0.name == "Idempotency-Key" }?.value)
+      }
+      guard refusal.lacksQuorum, consistency != "local", let localChoice else { throw error }
+      throw error.adding("to work without a quorum, \(localChoice)")
     }
   }
 
@@ -401,7 +385,10 @@ package final class APIClient {
       recordRetry(error, action, &course)
       roundErrors.append(error)
       if !isDeclined { roundCause = roundCause ?? error }
-      if action == .leave && roundErrors.count < endpoints.count { continue }
+      if let refusal = error as? APIRefusal, refusal.lacksQuorum { roundCause = refusal }
+      if action == .leave && roundErrors.count < endpoints.indices.count(where: course.allows) {
+        continue
+      }
       guard backoff.wait(unless: isCancelled) else { throw roundCause ?? roundErrors[0] }
       roundErrors = []
       roundCause = nil

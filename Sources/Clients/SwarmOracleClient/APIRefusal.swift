@@ -39,12 +39,28 @@ public struct APIRefusal: Error, Hashable, Sendable, CustomStringConvertible {
     hosts = problem?["hosts"]?.array?.compactMap(\.string) ?? []
   }
 
-  /// Returns this error with a warning that the write may have been applied nevertheless.
-  func warning(ofAttemptWith idempotencyKey: String) -> APIRefusal {
-    let advice = "retry with the idempotency key \(idempotencyKey) to get the result"
+  var lacksQuorum: Bool { kind == "no-quorum" }
+
+  /// Returns this error with one more clause.
+  func adding(_ clause: String) -> APIRefusal {
     var refusal = self
-    refusal.detail += "; an earlier attempt may have been applied: \(advice)"
+    refusal.detail += "; \(clause)"
     return refusal
+  }
+
+  /// Returns the error of a write that an earlier attempt may have applied. A node that cannot
+  /// write says that nothing was written, which is true only of the attempt that it refused.
+  func afterUnknownAttempt(key: String?) -> APIRefusal {
+    guard status == 503 || ["storage-failed", "read-only"].contains(kind) else { return self }
+    let advice =
+      key.map { "retry with the idempotency key \($0) to get the result" }
+      ?? "check before you retry"
+    let warning = "an earlier attempt may have been applied: \(advice)"
+    guard kind != "no-finality" else { return adding(warning) }
+    let reason = kind.isEmpty ? "\(status)" : kind
+    return APIRefusal(
+      status: 504, kind: "outcome-unknown",
+      detail: "the last attempt was refused (\(reason)); \(warning)")
   }
 
   /// The status and the detail, in one line.

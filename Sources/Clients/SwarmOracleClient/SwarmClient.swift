@@ -18,6 +18,15 @@ internal import JSONText
 /// A `Date` is sent and read as an RFC 3339 timestamp. Calls block. One instance serves one thread
 /// at a time; after a fork the child opens connections of its own.
 public final class SwarmClient {
+  /// A level for the reads and writes that name none.
+  public enum Consistency: String, Sendable {
+    /// Works at any node, also without a quorum. A write can be lost with its node, and a read can
+    /// be stale.
+    case local
+    /// A write is on a majority of the nodes, and a read sees all such writes.
+    case quorum
+  }
+
   let client: APIClient
   let timeoutMilliseconds: Int
   /// The shortest TTL of the leases that the client has seen.
@@ -50,9 +59,10 @@ public final class SwarmClient {
   ///   - swarm: The swarm to address. `nil` uses `SWARMORACLE_SWARM`, or `main`.
   ///   - signingKey: For a signed swarm, the path or text of a key file, which replaces `token` and
   ///     `swarm`. Without a token, `nil` uses `SWARMORACLE_SIGNING_KEY`.
+  ///   - consistency: The level of the requests that name none. With `nil` the node decides.
   public init(
     nodes: [String], token: String? = nil, timeoutMilliseconds: Int = 30_000, swarm: String? = nil,
-    signingKey: String? = nil
+    signingKey: String? = nil, consistency: Consistency? = nil
   ) {
     precondition(!nodes.isEmpty, "a client needs the URL of a node")
     precondition(timeoutMilliseconds > 0, "a timeout of \(timeoutMilliseconds) ms is too short")
@@ -66,6 +76,8 @@ public final class SwarmClient {
       token: key ?? bearerToken,
       retryPolicy: .standard(milliseconds: timeoutMilliseconds), positions: NullPositionStore()
     ).followingFailoverRule(prefersQuorum: ClientEnvironment().prefersQuorum)
+    client.consistency = consistency?.rawValue
+    client.localChoice = "create the client with consistency: .local"
   }
 
   /// Wraps a client that has its own credentials and retry policy.
@@ -75,12 +87,16 @@ public final class SwarmClient {
   }
 
   /// Creates a client for the nodes in `SWARMORACLE_API`, or throws ``SwarmUnreachable``.
-  public convenience init(token: String? = nil, timeoutMilliseconds: Int = 30_000) throws {
+  public convenience init(
+    token: String? = nil, timeoutMilliseconds: Int = 30_000, consistency: Consistency? = nil
+  ) throws {
     let nodes = ClientEnvironment().nodes
     guard !nodes.isEmpty else {
       throw SwarmUnreachable(description: "no node given: pass nodes, or set SWARMORACLE_API")
     }
-    self.init(nodes: nodes, token: token, timeoutMilliseconds: timeoutMilliseconds)
+    self.init(
+      nodes: nodes, token: token, timeoutMilliseconds: timeoutMilliseconds, consistency: consistency
+    )
   }
 
   /// Sends a GET request. Throws ``APIRefusal`` or ``SwarmUnreachable``.

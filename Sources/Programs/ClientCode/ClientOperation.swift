@@ -116,10 +116,19 @@ struct ClientOperation: Sendable {
     // The caller of a paginated method may set only the starting point.
     let pagingNames =
       pages.map { $0.parameter == "from" ? ["limit"] : ["limit", $0.parameter] } ?? []
-    self.query = query.filter { parameter in
-      let selectsVariant = hasVariants && parameter.name == "consistency"
-      return parameter.name != "timeout" && !selectsVariant && !pagingNames.contains(parameter.name)
+    let hiddenNames = ["timeout"] + pagingNames + fixedQuery.map(\.name)
+    self.query = query.filter { !hiddenNames.contains($0.name) }
+      .map { hasVariants ? ClientOperation.withoutFinal($0) : $0 }
+  }
+
+  /// Removes the level `final` from a parameter, since its result belongs to the other variant.
+  private static func withoutFinal(_ parameter: ClientField) -> ClientField {
+    guard parameter.name == "consistency", case .enumeration(let levels) = parameter.type else {
+      return parameter
     }
+    return ClientField(
+      name: parameter.name, type: .enumeration(levels.filter { $0 != "final" }),
+      isRequired: parameter.isRequired, summary: parameter.summary)
   }
 
   private static func parameters(_ parameters: [JSONValue], in location: String) -> [ClientField] {

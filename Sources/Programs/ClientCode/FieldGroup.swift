@@ -7,6 +7,7 @@ struct FieldGroup {
   static let ofParameters: [Outline] = [
     (everyEndpoint, ["X-Position"]),
     ("Write parameters", ["consistency", "timeout", "Idempotency-Key", "X-Consistency"]),
+    ("Read parameters", ["consistency", "X-Consistency"]),
     ("Command parameters", ["timeout", "Idempotency-Key"]),
     ("Control read parameters", ["consistency", "timeout"]),
     ("Page parameters", ["limit", "cursor"]),

@@ -21,6 +21,7 @@ async function write(swarm, consistency) {
 
 const calls = {
   read: async (swarm) => (await swarm.questions.get(await awaitFault())).id,
+  default: (swarm) => write(swarm),
   local: (swarm) => write(swarm, "local"),
   quorum: (swarm) => write(swarm, "quorum"),
   final: (swarm) => write(swarm, "final"),

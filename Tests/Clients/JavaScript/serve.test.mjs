@@ -80,7 +80,7 @@ describe("a worker", { concurrency: true }, () => {
     const answer = t.mock.fn(({ id }) => Promise.resolve(results[id]));
     await serve(node, answer, { categories: ["factual", "creative"] });
     assert.deepEqual(node.bodies("POST answers"), [{ value: false }, results.b, { pass: true }, { pass: true }]);
-    assert.ok(node.sent("POST answers").every(({ query }) => query.consistency === "quorum"));
+    assert.ok(node.sent("POST answers").every(({ query }) => query.consistency === undefined));
     const [{ round, answers }, ...others] = answer.mock.calls[0].arguments;
     assert.deepEqual([round, answers, others], [0, [], []]);
 
@@ -281,14 +281,14 @@ describe("a client", { concurrency: true }, () => {
   const parameters = (node, name) => node.requests.map(({ query }) => query[name]);
 
   test("waits at the node until an outcome is settled", async (t) => {
-    const node = await mockNode(t, [], { "GET consensus": inTurn([200, { phase: "CONSENSUS", settled: false }], settled) });
+    const node = await mockNode(t, [], { "GET consensus": inTurn(open, settled) });
     assert.ok((await node.client.outcome("q")).settled);
     assert.deepEqual(parameters(node, "waitMilliseconds"), ["10000", "10000"]);
   });
 
-  test("returns the tentative outcome if a wait outlasts the timeout", async (t) => {
+  test("throws with the tentative outcome if a wait outlasts the timeout", async (t) => {
     const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? never : open) });
-    assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
+    await assert.rejects(node.client.outcome("q", { timeout: 100 }), { kind: "outcome-timeout", outcome: open[1] });
   });
 
   test("waits at the node for 128 outcomes, and polls for the others in turn", async (t) => {
@@ -308,8 +308,8 @@ describe("a client", { concurrency: true }, () => {
     assert.deepEqual([node.requests.length, parameters(node, "waitMilliseconds").filter(Boolean).length], [150, 128]);
   });
 
-  test("returns the tentative outcome if a proxy cuts its waits short", async (t) => {
+  test("throws with the tentative outcome if a proxy cuts its waits short", async (t) => {
     const node = await mockNode(t, [], { "GET consensus": ({ query }) => (query.waitMilliseconds ? [504, ""] : open) });
-    assert.equal((await node.client.outcome("q", { timeout: 100 })).settled, false);
+    await assert.rejects(node.client.outcome("q", { timeout: 100 }), { kind: "outcome-timeout", outcome: open[1] });
   });
 });

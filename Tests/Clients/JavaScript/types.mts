@@ -6,7 +6,7 @@ export async function use(swarm: SwarmOracle): Promise<Question[]> {
   // @ts-expect-error: the compiler finds what is misspelt.
   await swarm.questions.ask("Why?", { choises: ["a", "b"] });
   for await (const event of swarm.events("questions", `question:${asked.id}`, { after: "0" })) {
-    if (event.type === "consensus:reached") break;
+    if (event.type === "question:closed") break;
   }
   const open: Question[] = [];
   try {

@@ -113,7 +113,7 @@ class Answers(Case):
         question = function.call_args.args[0]
         self.assertEqual((question.text, question.round, question.answers), ("q4", 0, []))
         self.assertEqual((question.own_answer, question.unit), (None, None))
-        self.assertEqual(query_of(self.node.sent("POST", "/answers")[0]), {"consistency": "quorum"})
+        self.assertEqual(query_of(self.node.sent("POST", "/answers")[0]), {})
         poll = query_of(self.node.sent("GET", "/work")[0])
         self.assertEqual(poll["categories"], "creative,factual")
         self.assertRegex(poll["worker"], r"^workers/self/creative\+factual/\w+$")

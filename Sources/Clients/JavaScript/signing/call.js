@@ -412,7 +412,8 @@ export class SignedCall extends Reads {
   async #send(...operations) {
     const [first] = operations;
     const { method, path, key } = this.#request;
-    const query = { consistency: "final", ...present(this.#request.query ?? {}) };
+    // Only a final write can be verified.
+    const query = { consistency: this.nodes.consistency ?? "final", ...present(this.#request.query ?? {}) };
     // The electorate must be what the admin believes it to be.
     if ([1, 57].includes(first.tag)) query.consistency = "final";
     const signed = [];

@@ -20,6 +20,7 @@ const verdictFields = ["conclusive", "supporters", "electorate", "verdict"];
  * @property {(index: number) => void} leave
  * @property {(error: Error) => boolean} isExhausted Whether an error comes only after every node was tried.
  * @property {number} givenCount
+ * @property {string} [consistency] The level that the client has chosen.
  * @property {{ node: number, asked: Set<number> }} route The node to ask next, and those that were asked.
  * @property {AbortSignal} [signal] */
 

@@ -67,7 +67,7 @@ export class Job {
   /** @param {Body} reply */
   #answer(reply) {
     const { answers } = this.#agent.client;
-    return this.#persist(() => answers.submit(this.item.question.id, { ...reply, consistency: "quorum" }));
+    return this.#persist(() => answers.submit(this.item.question.id, reply));
   }
 
   /** Ends with a vote for the agent's own position, since only a vote is its last word in a round. */
@@ -81,7 +81,7 @@ export class Job {
     const hasDecided = debate.hasRevised || (await journal?.hasVoted(question.id, round));
     // The journal's revision is sent again, since the vote needs it to be final.
     if (!hasDecided || (await this.#signedReply())) await this.#deliver((reply) => this.#revise(reply, debate), debate);
-    await this.#persist(() => client.debate.vote(question.id, id, { round, consistency: "quorum" }));
+    await this.#persist(() => client.debate.vote(question.id, id, { round }));
   }
 
   /** @param {Body} reply @param {Debate} debate */
@@ -92,7 +92,7 @@ export class Job {
     const revision = (await this.#signedReply()) ?? debate.revision(reply);
     if (!revision) return;
     // A signing client proves from the ledger which answer it votes for.
-    const consistency = journal ? "final" : "quorum";
+    const consistency = journal ? "final" : undefined;
     await this.#persist(() => client.debate.revise(question.id, { ...revision, round, consistency })).catch((error) => {
       const isByAnotherProcess = error.kind === "already-said";
       if (!isByAnotherProcess) throw error;

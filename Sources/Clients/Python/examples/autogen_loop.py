@@ -47,7 +47,7 @@ async def main():
             await swarm.serve(partial(answer, agent), background=True)
         choices = ["Canberra", "Sydney"]
         asked = await swarm.questions.ask("Capital of Australia?", choices=choices, respondents=respondents)
-        print((await swarm.outcome(asked.id)).winner)
+        print((await swarm.outcome(asked.id)).answer)
 
 
 if __name__ == "__main__":

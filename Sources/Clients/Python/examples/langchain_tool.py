@@ -6,7 +6,7 @@
 
 from langchain_core.tools import tool
 
-from swarmoracle import SwarmOracle
+from swarmoracle import OutcomeTimeout, SwarmOracle
 
 
 def swarm_tool(swarm: SwarmOracle, seconds: float = 30):
@@ -14,10 +14,13 @@ def swarm_tool(swarm: SwarmOracle, seconds: float = 30):
     def ask_swarm(question: str, choices: list[str] | None = None) -> str:
         """Asks many independent agents, and returns their consensus. Pass choices if you can."""
         asked = swarm.questions.ask(question, choices=choices, deadline_seconds=seconds)
-        outcome = swarm.outcome(asked.id, timeout=seconds + 10)
-        if outcome.winner is None:
-            return f"Only {outcome.answers_counted} agents answered: too few to say."
-        return f"{outcome.winner} ({outcome.phase}, {outcome.answers_counted} answers)"
+        try:
+            outcome = swarm.outcome(asked.id, timeout=seconds + 10)
+        except OutcomeTimeout:
+            return "The agents have not decided yet."
+        if outcome.answer is None:
+            return f"{outcome.answers_counted} agents answered, without a consensus."
+        return f"{outcome.answer} ({outcome.phase}, {outcome.answers_counted} answers)"
 
     return ask_swarm
 

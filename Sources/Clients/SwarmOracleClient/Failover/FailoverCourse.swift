@@ -16,6 +16,9 @@ package struct FailoverCourse {
 
   /// A proxy may pass the probe to another node than the request, so this could go on forever.
   private static let surveysMax = 3
+  /// The refusals for lack of a quorum after which a call stops waiting for one. They outlast a
+  /// node's restart.
+  private static let quorumRefusalsMax = 3
 
   private let endpoints: [String]
   private let authorityFile: String?
@@ -23,6 +26,7 @@ package struct FailoverCourse {
   private var survey: NodeSurvey?
   private var stayCount = 0
   private var moveCount = 0
+  private var quorumRefusalCount = 0
   /// The nodes that cannot serve this call, however long it waits.
   private var excluded: Set<Int> = []
   private var foreignNodes: Set<Int> = []
@@ -80,7 +84,8 @@ package struct FailoverCourse {
     }
     hasHeardCluster = hasHeardCluster || offer != nil
     if kind == "no-finality", preference.prefersQuorum {
-      return stepWithoutFinality(at: node, cluster: offer?.cluster)
+      ruleOut(lacking: "final", besides: node, in: offer?.cluster)
+      return exclude(node).map(Step.retry) ?? .fail
     }
     guard let offer, isDeclined(status, by: offer), moveCount < Self.surveysMax else {
       return .proceed
@@ -88,6 +93,17 @@ package struct FailoverCourse {
     let next = choose(from: node, offering: offer, &preference)
     if next == node { stayCount += 1 } else { moveCount += 1 }
     return .retry(at: next)
+  }
+
+  /// Decides what follows a refusal for lack of a quorum. Every node that may have one is asked.
+  mutating func stepWithoutQuorum(at node: Int, cluster: String?) -> Step {
+    ruleOut(lacking: "quorum", besides: node, in: cluster)
+    quorumRefusalCount += 1
+    guard quorumRefusalCount < Self.quorumRefusalsMax else {
+      return exclude(node).map(Step.retry) ?? .fail
+    }
+    let others = endpoints.indices.dropFirst().map { (node + $0) % endpoints.count }
+    return others.first(where: allows).map(Step.retry) ?? .proceed
   }
 
   /// Whether a response is from a node that lacks a level which the last attempt required.
@@ -119,12 +135,12 @@ package struct FailoverCourse {
     return preference.choose(from: node, offering: offer, in: survey, at: SystemClock.milliseconds)
   }
 
-  /// Asks only the nodes that may have finality, so that the error comes promptly.
-  private mutating func stepWithoutFinality(at node: Int, cluster: String?) -> Step {
-    guard endpoints.count > 1 else { return .fail }
+  /// Leaves only the nodes that may serve a level that one lacks, so that the error comes promptly.
+  private mutating func ruleOut(lacking level: String, besides node: Int, in cluster: String?) {
+    guard endpoints.count > 1 else { return }
     let survey = survey ?? NodeSurvey(of: endpoints, from: node, authorityFile: authorityFile)
     self.survey = survey
-    excluded.formUnion(endpoints.indices.filter { !survey.mayFinalize($0, in: cluster) })
-    return exclude(node).map(Step.retry) ?? .fail
+    excluded.formUnion(
+      endpoints.indices.filter { $0 != node && !survey.mayServe(level, at: $0, in: cluster) })
   }
 }

@@ -46,10 +46,10 @@ package struct NodeSurvey: Sendable {
     milliseconds = SystemClock.milliseconds - start
   }
 
-  /// Whether a node may have finality in a cluster.
-  func mayFinalize(_ node: Int, in cluster: String?) -> Bool {
+  /// Whether a node may serve a level in a cluster.
+  func mayServe(_ level: String, at node: Int, in cluster: String?) -> Bool {
     guard let offer = offers[node] else { return silentNodes.contains(node) }
     if let cluster, offer.cluster != cluster { return false }
-    return offer.levels.contains("final")
+    return offer.levels.contains(level)
   }
 }

@@ -187,7 +187,8 @@ struct SignedCall {
       ])
     ])
     let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
-    let asksForLess = query.contains { $0 == "consistency=local" || $0 == "consistency=quorum" }
+    let level = APIClient.level(in: path) ?? client.consistency
+    let asksForLess = level == "local" || level == "quorum"
     // The admin's statements are always final: the electorate must be what it believes it to be.
     let isFinal = signer.hasJournal || !asksForLess || statements.contains(where: \.needsAdmin)
     let finalQuery = query.filter { !$0.hasPrefix("consistency=") } + ["consistency=final"]

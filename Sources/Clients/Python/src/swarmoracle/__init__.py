@@ -2,13 +2,13 @@
 
 with SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], token=...) as swarm:
     question = swarm.questions.ask("What is the capital of Australia?")
-    print(swarm.outcome(question.id).winner)
+    print(swarm.outcome(question.id).answer)
 """
 
 from . import _generated
 from ._client import AsyncSwarmOracle, SwarmOracle
 from ._errors import ClientClosed, Compacted, LockLost, SwarmOracleError, Unreachable
-from ._errors import Inconclusive, VerificationFailure
+from ._errors import Inconclusive, OutcomeTimeout, VerificationFailure
 from ._events import AsyncEventStream, EventStream
 from ._generated import *  # noqa: F403: results and errors
 from ._local import LocalCluster, local
@@ -32,6 +32,7 @@ __all__ = [
     "LocalCluster",
     "LockLost",
     "Model",
+    "OutcomeTimeout",
     "Position",
     "Reply",
     "SwarmOracle",

@@ -15,6 +15,7 @@ import httpx2
 
 from ._errors import ClientClosed, Inconclusive, SwarmOracleError, Unreachable
 from ._events import AsyncEventStream, EventStream, Following, Stop, Subscription, Watching
+from ._failover import ClientLevel
 from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resources
 from ._generated import RoomEvent, TentativeOutcome, WatchEvent
 from ._label import AnswerType, Labelling, Progress, Respondent
@@ -52,8 +53,10 @@ class _Client:
         signing_key: str | os.PathLike[str] | None,
         allow_inconclusive: bool,
         prefer_quorum: bool | None,
+        consistency: ClientLevel | None,
     ) -> None:
         self._nodes = Nodes(nodes, token, swarm)
+        self.consistency = consistency
         if prefer_quorum is not None:
             self.prefer_quorum = prefer_quorum
         if signing_key is None and token is None:
@@ -73,6 +76,17 @@ class _Client:
             "limits": httpx2.Limits(max_connections=1_000, max_keepalive_connections=CALLS_MAX),
         }
         self._surveyor = Surveyor(self._nodes, self._options)
+
+    @property
+    def consistency(self) -> ClientLevel | None:
+        """The level of the reads and writes that name none. With `None` the node decides."""
+        return self._nodes.consistency
+
+    @consistency.setter
+    def consistency(self, level: ClientLevel | None) -> None:
+        if level not in (None, "local", "quorum"):
+            raise ValueError(f'a client\'s consistency is "local" or "quorum", not {level!r}')
+        self._nodes.consistency = level
 
     @property
     def prefer_quorum(self) -> bool:
@@ -167,6 +181,13 @@ class _Client:
         timeout = self._timeout + waiting_seconds(body or query) if timeout is None else timeout
         now = time.monotonic()
         return Call(self._nodes, method, path, query, body, key, secret, now, timeout, read, node)
+
+    def _begin_step(self, signed: SignedCall, step: Request, timeout: float | None) -> Call:
+        """Begins a request of a signed call. One at `local` needs no quorum for its reads either."""
+        call = signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
+        if (signed.request.query or {}).get("consistency") == "local":
+            call.consistency = "local"
+        return call
 
     def _survey(self, call: Call) -> float:
         """Looks for a node that serves more; gives the seconds until the next try."""
@@ -292,6 +313,7 @@ class SwarmOracle(_Client, Resources):
         signing_key: str | os.PathLike[str] | None = None,
         allow_inconclusive: bool = False,
         prefer_quorum: bool | None = None,
+        consistency: ClientLevel | None = None,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -305,8 +327,12 @@ class SwarmOracle(_Client, Resources):
         allow_inconclusive: Whether to return a winner for which it would raise `Inconclusive`.
         prefer_quorum: Whether to leave a node that is cut off for one with a quorum. With `False` the client stays
             on its side of a partition. Default: SWARMORACLE_PREFER_QUORUM, or `True`.
+        consistency: The level of the reads and writes that name none; "local" also works without a quorum.
+            Default: the node decides.
         """
-        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive, prefer_quorum)
+        _Client.__init__(
+            self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive, prefer_quorum, consistency
+        )
         Resources.__init__(self, self)
         self.keys, self.locks = Keys(self), Locks(self)
         self._is_closed = False
@@ -339,8 +365,7 @@ class SwarmOracle(_Client, Resources):
 
             def send(step: Request) -> object:
                 self._closed.wait(step.pause)
-                signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
-                return self._send(dict, signed.call)
+                return self._send(dict, self._begin_step(signed, step, timeout))
 
             verified = drive(signed.run(), send)
             if verified is not None:
@@ -407,8 +432,8 @@ class SwarmOracle(_Client, Resources):
         return self._add_members(self.call(dict, "GET", "/v1/members"))
 
     def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
-        """Waits until a question is settled. After `timeout` seconds it returns the tentative
-        outcome instead, so check `settled` and `phase`."""
+        """Waits until a question is settled. After `timeout` seconds it raises `OutcomeTimeout`, which has the
+        tentative outcome."""
         wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
         while True:
             query, seconds = wait.request(time.monotonic())
@@ -565,6 +590,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         signing_key: str | os.PathLike[str] | None = None,
         allow_inconclusive: bool = False,
         prefer_quorum: bool | None = None,
+        consistency: ClientLevel | None = None,
     ) -> None:
         """Creates a client that uses the first node and fails over to the others.
 
@@ -578,8 +604,12 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         allow_inconclusive: Whether to return a winner for which it would raise `Inconclusive`.
         prefer_quorum: Whether to leave a node that is cut off for one with a quorum. With `False` the client stays
             on its side of a partition. Default: SWARMORACLE_PREFER_QUORUM, or `True`.
+        consistency: The level of the reads and writes that name none; "local" also works without a quorum.
+            Default: the node decides.
         """
-        _Client.__init__(self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive, prefer_quorum)
+        _Client.__init__(
+            self, nodes, token, timeout, verify, swarm, signing_key, allow_inconclusive, prefer_quorum, consistency
+        )
         AsyncResources.__init__(self, self)
         self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
         self._is_closed = False
@@ -609,8 +639,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
 
             async def send(step: Request) -> object:
                 await asyncio.sleep(step.pause)
-                signed.call = self._begin(*step[:5], None, False, timeout, signed.node)
-                return await self._queue(dict, signed.call, timeout)
+                return await self._queue(dict, self._begin_step(signed, step, timeout), timeout)
 
             verified = await drive_async(signed.run(), send)
             if verified is not None:
@@ -709,8 +738,8 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         return self._add_members(await self.call(dict, "GET", "/v1/members"))
 
     async def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
-        """Waits until a question is settled. After `timeout` seconds it returns the tentative
-        outcome instead, so check `settled` and `phase`."""
+        """Waits until a question is settled. After `timeout` seconds it raises `OutcomeTimeout`, which has the
+        tentative outcome."""
         wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
         if self._is_closed:
             raise ClientClosed("the client was closed")

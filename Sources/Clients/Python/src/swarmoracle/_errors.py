@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, ClassVar
 from ._model import Model
 
 if TYPE_CHECKING:
-    from ._generated import ErrorKind, Problem
+    from ._generated import ErrorKind, Problem, TentativeOutcome
 
 INVALID_KINDS = ("invalid", "malformed-json", "payload-too-large")
 """The kinds of error that blame the request."""
@@ -64,6 +64,13 @@ class Inconclusive(SwarmOracleError, kind="inconclusive"):
         needed = electorate // 2 + 1
         reason = f"and {needed} are needed" if supporters < needed else "but a faulty node could have chosen it"
         return cls(f"the outcome is not conclusive: {supporters} of {electorate} support it, {reason}")
+
+
+class OutcomeTimeout(SwarmOracleError, kind="outcome-timeout"):
+    """A question was not settled within the timeout of `outcome`."""
+
+    outcome: TentativeOutcome
+    """The tentative outcome, whose leader can still change."""
 
 
 class Unreachable(SwarmOracleError):

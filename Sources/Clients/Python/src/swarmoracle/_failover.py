@@ -6,12 +6,16 @@ import logging
 import random
 import re
 from collections.abc import Collection, Mapping
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 LOG = logging.getLogger("swarmoracle")
 LOG.addHandler(logging.NullHandler())
 
+ClientLevel = Literal["local", "quorum"]
+
 LEVELS = frozenset({"local", "quorum", "final", "ordered"})
+MISSING_LEVELS = {"no-finality": "final", "no-quorum": "quorum"}
+"""The level that a node lacks, by the kind of its refusal."""
 SURVEY_PAUSE_SECONDS = 2.0
 SURVEY_PAUSE_FACTOR = 10
 """The ratio of the pause to a survey's duration: nodes that do not respond take a tenth of a client's time."""
@@ -38,11 +42,11 @@ class Survey(NamedTuple):
     started_at: float
     ended_at: float
 
-    def may_finalize(self, node: int, cluster: str | None) -> bool:
+    def may_serve(self, node: int, level: str, cluster: str | None) -> bool:
         offer = self.offers.get(node)
         if offer is None:
             return node in self.offers
-        return "final" in offer.levels and cluster in (None, offer.cluster)
+        return level in offer.levels and cluster in (None, offer.cluster)
 
 
 class _Settled(NamedTuple):

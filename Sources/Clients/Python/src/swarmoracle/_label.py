@@ -259,9 +259,8 @@ class Labelling:
 
     def _ask(self) -> Steps[None]:
         for batch in self._batches():
-            # With a quorum, the loss of this node loses no question.
             body = {"questions": [item for _, item in batch]}
-            reply = yield from self._call("POST", "/v1/questions/batch", {"consistency": "quorum"}, body)
+            reply = yield from self._call("POST", "/v1/questions/batch", body=body)
             for (row, _), result in zip(batch, reply["results"], strict=True):
                 if result["status"] == "refused":
                     self._handle_refusal(row, result["problem"])

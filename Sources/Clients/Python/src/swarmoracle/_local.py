@@ -18,6 +18,7 @@ from typing import Literal, Self
 
 from ._client import AsyncSwarmOracle, SwarmOracle
 from ._errors import ClientClosed, SwarmOracleError
+from ._failover import ClientLevel
 from ._generated import NoFinality
 from ._process import ProcessLocal
 
@@ -106,34 +107,41 @@ class LocalCluster:
 
     def client(
         self, token: str | None = None, *, node: int = 1, failover: bool = True, swarm: str = "main",
-        timeout: float = 30.0, prefer_quorum: bool = False,
+        timeout: float = 30.0, prefer_quorum: bool = False, consistency: ClientLevel | None = None,
     ) -> SwarmOracle:
-        """Returns a client at `node`. It leaves a node that fails, unless `failover` is false. It stays on its side
-        of a partition, unless `prefer_quorum` is true."""
+        """Returns a client at `node`. It leaves a node that fails, unless `failover` is false. With `consistency`
+        "local" it works on its side of a partition, unless `prefer_quorum` is true."""
         urls = self._urls_from(node, failover)
-        client = SwarmOracle(urls, token=token or "", swarm=swarm, timeout=timeout, prefer_quorum=prefer_quorum)
+        client = SwarmOracle(
+            urls, token=token or "", swarm=swarm, timeout=timeout, prefer_quorum=prefer_quorum, consistency=consistency
+        )
         self._clients.append(client)
         return client
 
     def async_client(
         self, token: str | None = None, *, node: int = 1, failover: bool = True, swarm: str = "main",
-        timeout: float = 30.0, prefer_quorum: bool = False,
+        timeout: float = 30.0, prefer_quorum: bool = False, consistency: ClientLevel | None = None,
     ) -> AsyncSwarmOracle:
         """Returns a client for asyncio, which the caller closes; see `client`."""
         urls = self._urls_from(node, failover)
-        return AsyncSwarmOracle(urls, token=token or "", swarm=swarm, timeout=timeout, prefer_quorum=prefer_quorum)
+        return AsyncSwarmOracle(
+            urls, token=token or "", swarm=swarm, timeout=timeout, prefer_quorum=prefer_quorum, consistency=consistency
+        )
 
     def operator(
-        self, *, node: int = 1, failover: bool = True, swarm: str = "main", prefer_quorum: bool = False
+        self, *, node: int = 1, failover: bool = True, swarm: str = "main", prefer_quorum: bool = False,
+        consistency: ClientLevel | None = None,
     ) -> SwarmOracle:
         """Returns a client with the operator token, or with the admin token of another swarm."""
         token = self._admin_token(swarm)
-        return self.client(token, node=node, failover=failover, swarm=swarm, prefer_quorum=prefer_quorum)
+        return self.client(
+            token, node=node, failover=failover, swarm=swarm, prefer_quorum=prefer_quorum, consistency=consistency
+        )
 
     def agent(
         self, name: str, *, capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
         node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0, prefer_quorum: bool = False,
-        reuse: bool = False,
+        reuse: bool = False, consistency: ClientLevel | None = None,
     ) -> SwarmOracle:
         """Registers a new agent, and returns a client with its token. With `reuse`, a name is registered only once
         in the cluster's directory, and keeps its first capabilities.
@@ -143,9 +151,12 @@ class LocalCluster:
         if reuse and saved.exists():
             return self.client(
                 saved.read_text(), node=node, failover=failover, swarm=swarm, timeout=timeout,
-                prefer_quorum=prefer_quorum,
+                prefer_quorum=prefer_quorum, consistency=consistency,
             )
-        client = self.client(self._admin_token(swarm), node=node, failover=failover, swarm=swarm, timeout=timeout)
+        client = self.client(
+            self._admin_token(swarm), node=node, failover=failover, swarm=swarm, timeout=timeout,
+            consistency=consistency,
+        )
         # A node that has just started may not know the leader yet, which is no reason to leave it.
         client.prefer_quorum = self._groups is not None
         try:

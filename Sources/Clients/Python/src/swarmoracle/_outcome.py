@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ._errors import SwarmOracleError, Unreachable
+from ._errors import OutcomeTimeout, SwarmOracleError, Unreachable
 from ._generated import TentativeOutcome
 from ._model import part
 from ._retry import passes
@@ -22,6 +22,7 @@ class OutcomeWait:
 
     def __init__(self, question_id: str, is_signed: bool, now: float, timeout: float) -> None:
         self.path = f"/v1/questions/{part(question_id)}/consensus"
+        self._question_id = question_id
         self._is_signed = is_signed
         self._end = now + float(timeout)
         self._can_wait = True
@@ -43,9 +44,13 @@ class OutcomeWait:
         return {"waitMilliseconds": self._wait_milliseconds}, max(left, wait + RESPONSE_SECONDS)
 
     def answered(self, outcome: TentativeOutcome, now: float) -> float | None:
-        """Returns the seconds until the next call, or `None` if this outcome is the result."""
-        if outcome.settled or now >= self._end:
+        """Returns the seconds until the next call, or `None` if this outcome is the result. Raises at the timeout."""
+        if outcome.settled:
             return None
+        if now >= self._end:
+            error = OutcomeTimeout(f"question {self._question_id} is not settled yet: wait longer, or close it")
+            error.outcome = outcome
+            raise error
         pause = self._sent_at + self._pause - now
         self._pause = min(self._pause * 1.5, LONGEST_PAUSE)
         return max(min(pause, self._end - now), 0.0)
@@ -54,6 +59,6 @@ class OutcomeWait:
         """Raises the error, unless a call that does not wait may succeed."""
         # After a failover the next node restarts the wait, which can outlast the call.
         has_timed_out = isinstance(error, Unreachable) or passes(error)
-        if self._wait_milliseconds == 0 or not has_timed_out:
+        if self._wait_milliseconds == 0 or not has_timed_out or error.kind == "no-quorum":
             raise error
         self._can_wait = False

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._errors import SwarmOracleError, Unreachable, refusal
-from ._failover import LEVELS, LOG, Offer, Preference, Survey
+from ._failover import LEVELS, LOG, MISSING_LEVELS, ClientLevel, Offer, Preference, Survey
 from ._position import joined
 from ._process import ProcessLocal
 from ._values import plain, request_body, text_of
@@ -36,6 +36,8 @@ SOCKET_SECONDS_MAX = 86_400.0
 UNKNOWN_LEASE_SECONDS = 3.0
 STAYS_MAX = 3
 """A proxy may pass a probe to another node than the request, so that surveys could go on forever."""
+QUORUM_REFUSALS_MAX = 3
+"""The refusals for lack of a quorum after which a call stops waiting for one. They outlast a node's restart."""
 ANSWER_BYTES = 64 << 20
 # The key files of the agents that this process has registered, by token, so that a token selects its key.
 REGISTERED_KEYS: dict[str, str] = {}
@@ -57,6 +59,7 @@ class Nodes:
         self.given_count = len(self.urls)
         setting = os.environ.get("SWARMORACLE_PREFER_QUORUM", "").strip().lower()
         self.preference = Preference(prefers_quorum=setting not in ("0", "false"))
+        self.consistency: ClientLevel | None = None
         self.key: Key | None = None
         # Only a worker's client has one.
         self.journal: Journal | None = None
@@ -96,9 +99,10 @@ class Nodes:
         self.preference.pins_cluster = False
 
     def continue_from(self, other: Nodes) -> None:
-        """Takes over the credentials, the node and the position of a client with the same URLs."""
+        """Takes over the credentials, the level, the node and the position of a client with the same URLs."""
         self._token = other.token
         self.key = other.key
+        self.consistency = other.consistency
         self.given_count = other.given_count
         self.preferred = other.preferred
         self.position = other.position
@@ -181,7 +185,8 @@ class Tries:
         self._foreign: set[int] = set()
         # The nodes whose last response was for the client's cluster.
         self._own: set[int] = set()
-        self._has_surveyed_finality = False
+        self._has_ruled_out = False
+        self._quorum_refusals = 0
 
     def headers(self, path: str, now: float = 0.0) -> dict[str, str]:
         """Who asks, what the node must serve, and what the answer must have seen."""
@@ -219,7 +224,9 @@ class Tries:
     def needs_survey(self, error: SwarmOracleError) -> bool:
         """Whether a refusal says that another node may serve more."""
         if error.kind == "no-finality":
-            return self.seeks_finality and not self._has_surveyed_finality
+            return self.seeks_finality and not self._has_ruled_out
+        if error.kind == "no-quorum":
+            return len(self._ready) > 1 and not self._has_ruled_out
         if self._offer is None or self.node in self._foreign:
             return False
         return error.status in (503, 504) and not self._required <= self._offer.levels
@@ -234,11 +241,16 @@ class Tries:
     def seeks_finality(self) -> bool:
         return self._nodes.preference.prefers_quorum and len(self._ready) > 1
 
-    def rule_out_for_finality(self, survey: Survey) -> None:
-        """Leaves only the nodes that may have finality, so that the error comes promptly."""
-        self._has_surveyed_finality = True
+    @property
+    def is_cut_off(self) -> bool:
+        """Whether the last node has said that it has no quorum."""
+        return self._offer is not None and "quorum" not in self._offer.levels
+
+    def rule_out(self, survey: Survey, level: str) -> None:
+        """Leaves only the nodes that may serve a level, so that the error comes promptly."""
+        self._has_ruled_out = True
         for node in range(len(self._ready)):
-            if not survey.may_finalize(node, self._offer and self._offer.cluster):
+            if not survey.may_serve(node, level, self._offer and self._offer.cluster):
                 self._ready[node] = math.inf
 
     def has_improved(self, survey: Survey) -> bool:
@@ -295,8 +307,7 @@ class Tries:
         if getattr(trouble, "kind", "") != "not-ready" or "X-Position" not in str(trouble):
             return False
         # A client that stays at a node that is cut off may have the position from the other side.
-        is_cut_off = self._offer is not None and "quorum" not in self._offer.levels
-        may_find = is_cut_off and len(self._ready) > 1 and not self._nodes.preference.prefers_quorum
+        may_find = self.is_cut_off and len(self._ready) > 1 and not self._nodes.preference.prefers_quorum
         is_first, self._has_waited = not self._has_waited, True
         return not (may_find and is_first)
 
@@ -315,7 +326,10 @@ class Tries:
             self.begin_at(self.node)
         count, node = len(self._ready), self.node
         retry_after = getattr(trouble, "retry_after", None)
-        if getattr(trouble, "kind", "") in ("read-only", "no-finality") or node in self._foreign:
+        kind = getattr(trouble, "kind", "")
+        self._quorum_refusals += kind == "no-quorum"
+        stays_cut_off = kind == "no-quorum" and self._quorum_refusals >= QUORUM_REFUSALS_MAX
+        if kind in ("read-only", "no-finality") or stays_cut_off or node in self._foreign:
             pause = math.inf
         elif not retry_after:
             pause = min(FIRST_PAUSE * 2 ** min(self._failures[node], 10), LONGEST_PAUSE)
@@ -327,7 +341,7 @@ class Tries:
             pause = retry_after
         self._ready[node] = now + pause
         self._failures[node] += 1
-        self._is_behind |= getattr(trouble, "kind", "") == "not-ready" and self._offer is None
+        self._is_behind |= kind == "not-ready" and self._offer is None
         if self._is_behind and all(self._failures) and self._position is not None:
             # Who took the last write is gone, and the others have not heard of it.
             self._nodes.drop_position(self._generation)
@@ -365,6 +379,8 @@ class Call:
         path = nodes.scoped(path)
         self.path = path + (f"?{urlencode({k: _text(v) for k, v in query.items()})}" if query else "")
         self._nodes = nodes
+        self.consistency = nodes.consistency
+        """The level of the call, unless its query names one."""
         self._key = key
         self._secret = secret
         if secret is not None and body is not None and secret not in body:
@@ -411,6 +427,8 @@ class Call:
         headers = self.tries.headers(self.path, now)
         if self._uses_new_key:
             headers["Authorization"] = f"Bearer {self._new_key}"
+        if self.consistency is not None and not re.search("[?&]consistency=", self.path):
+            headers["X-Consistency"] = self.consistency
         if self.content is not None:
             headers["Content-Type"] = "application/json"
         return headers if self._key is None else {**headers, "Idempotency-Key": self._key}
@@ -463,8 +481,8 @@ class Call:
         """Takes the survey that `refusal` asked for; gives the seconds until the next try."""
         error, self.refusal = self.refusal, None
         assert error is not None
-        if error.kind == "no-finality":
-            self.tries.rule_out_for_finality(survey)
+        if level := MISSING_LEVELS.get(error.kind):
+            self.tries.rule_out(survey, level)
             return self._again(error, False, now)
         pause = self.tries.surveyed(survey, now)
         if self.tries.left(now) <= 0:
@@ -487,9 +505,9 @@ class Call:
         self._troubles[self.node] = str(error)
         node = self.tries.node
         pause = self.tries.failed(now, error)
-        if pause is None and error.kind == "no-finality":
+        if pause is None and error.kind in MISSING_LEVELS:
             self.tries.node = node
-            raise error
+            raise error if error.kind == "no-finality" else self._end(error) from None
         # The next call begins where this one would have gone on.
         self._nodes.preferred = self.tries.node
         if pause is None:
@@ -500,10 +518,9 @@ class Call:
         """The error when time is up."""
         if last is self._referral and self._failure is not None:
             last = self._failure
+        lacks_quorum = self.tries.is_cut_off if last is self._referral else last.kind == "no-quorum"
         if self._may_be_done and last.kind != "outcome-unknown":
-            error = SwarmOracleError.of("outcome-unknown", f"the write may have been applied; {last}")
-            error.raw, error.status = last.raw, last.status
-            last = error
+            last = _unknown_outcome(last)
         elif isinstance(last, Unreachable):
             troubles = "; ".join(self._troubles.values())
             return Unreachable(f"no node responded within {self.tries.timeout:g} s: {troubles}")
@@ -512,6 +529,8 @@ class Call:
             last.args = (f"{last}; retry with idempotency_key={self._key!r} to get the result",)
         elif last.kind == "not-ready" and self._nodes.position is not None and "X-Position" in str(last):
             last.args = (f"{last}; set position to None to continue without read-your-writes",)
+        if lacks_quorum and self.consistency != "local":
+            last.args = (f'{last}; to work without a quorum, create the client with consistency="local"',)
         return last
 
     def result(self, body: bytes) -> Any:
@@ -528,6 +547,17 @@ class Call:
             if self._secret is not None and self._body is not None:
                 result.setdefault(self._secret, self._body[self._secret])
         return result
+
+
+def _unknown_outcome(last: SwarmOracleError) -> SwarmOracleError:
+    """The error of a write that an earlier attempt may have applied."""
+    if last.status in (None, 502, 504):
+        error = SwarmOracleError.of("outcome-unknown", f"the write may have been applied; {last}")
+        error.raw, error.status = last.raw, last.status
+        return error
+    # A refusal's status and text say that nothing was written, which is true only of its own attempt.
+    reason = f"a later attempt was refused ({last.kind or last.status})"
+    return SwarmOracleError.of("outcome-unknown", f"the write may have been applied; {reason}")
 
 
 def passes(error: SwarmOracleError) -> bool:

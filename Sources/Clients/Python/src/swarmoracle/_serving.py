@@ -217,7 +217,7 @@ class Serving:
             # Compared with the positions, a revision that has arrived would not be new.
             if revision := self._signed_reply(job) or debate.revision(reply):
                 # A signing client proves from the ledger which answer it votes for.
-                level = "quorum" if self._journal is None else "final"
+                level = None if self._journal is None else "final"
                 try:
                     await self._post(job, "revisions", revision | {"round": job.round}, level)
                 except AlreadySaid:
@@ -266,9 +266,10 @@ class Serving:
         LOG.warning("%s: passing, because the function failed %d times", job, CALLS_MAX)
         return PASS
 
-    async def _post(self, job: Job, action: str, body: Body, consistency: str = "quorum") -> None:
+    async def _post(self, job: Job, action: str, body: Body, consistency: str | None = None) -> None:
         path = f"/v1/questions/{part(job.question['id'])}/{action}"
-        query, key = {"consistency": consistency}, named(None)
+        query = None if consistency is None else {"consistency": consistency}
+        key = named(None)
         await self._persist(lambda: self._client.call(dict, "POST", path, query=query, body=body, key=key), job)
 
 

@@ -60,8 +60,8 @@ class Store(BaseStore):
     """Each item is one memory under a key, with up to 64 KiB of JSON. Search needs no embedding model.
 
     A search without a query returns the newest items first. Keys belong to the agent that writes
-    them, so processes that share a store must share a token. With `fresh`, every operation first
-    waits for the writes that other nodes have acknowledged. `consistency` is the level of its writes.
+    them, so processes that share a store must share a token. `consistency` is the level of its writes.
+    `fresh` is only for stores at `local`: every operation then first waits for the writes of other nodes.
     """
 
     def __init__(

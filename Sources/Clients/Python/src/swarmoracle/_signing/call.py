@@ -351,7 +351,9 @@ class SignedCall(Reads):
         return signed
 
     def _send(self, operations: list[Fields]) -> Steps[Fields]:
-        first, query = operations[0], {"consistency": "final", **(self.request.query or {})}
+        first = operations[0]
+        # Only a final write can be verified.
+        query = {"consistency": self.nodes.consistency or "final", **(self.request.query or {})}
         if first["tag"] in (1, 57):
             # The electorate must be what the admin believes it to be.
             query["consistency"] = "final"

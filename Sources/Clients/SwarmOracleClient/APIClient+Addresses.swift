@@ -1,0 +1,45 @@
+/// The addresses of nodes, swarms and resources.
+extension APIClient {
+  /// Normalizes a user-supplied endpoint to a base URL.
+  package static func address(_ endpoint: String) -> String {
+    var text = endpoint
+    while text.hasSuffix("/") { text.removeLast() }
+    return text.contains("://") ? text : "http://\(text)"
+  }
+
+  /// Returns the address of a swarm at a node, which serves as an endpoint.
+  package static func address(_ endpoint: String, swarm: String?) -> String {
+    guard let swarm, swarm != "main" else { return endpoint }
+    return "\(split(address(endpoint)).node)/v1/swarms/\(escaped(swarm))"
+  }
+
+  /// Splits an endpoint into the node's address and the prefix of a swarm, if it has one.
+  package static func split(_ endpoint: String) -> (node: Substring, swarm: Substring) {
+    let end = endpoint.firstRange(of: "/v1/swarms/")?.lowerBound ?? endpoint.endIndex
+    return (endpoint[..<end], endpoint[end...])
+  }
+
+  /// Returns the URL of the web UI for an endpoint's swarm.
+  package static func page(at endpoint: String) -> String {
+    let (node, swarm) = split(endpoint)
+    return String(node) + (swarm.isEmpty ? "/" : swarm.replacing("/v1/swarms/", with: "/?swarm="))
+  }
+
+  /// Returns the URL of a path at an endpoint, within the endpoint's swarm.
+  package static func url(of path: String, at endpoint: String) -> String {
+    let (node, swarm) = split(endpoint)
+    return swarm.isEmpty || path.hasPrefix("/v1/swarms") || path.hasPrefix("/health")
+      ? node + path : endpoint + path.trimmingPrefix("/v1")
+  }
+
+  /// Returns the consistency level that a path's query names, if any.
+  static func level(in path: String) -> String? {
+    let query = path.drop { $0 != "?" }.dropFirst().split(separator: "&")
+    return query.first { $0.hasPrefix("consistency=") }.map {
+      String($0.trimmingPrefix("consistency="))
+    }
+  }
+
+  /// Percent-encodes a path segment or a query value.
+  package static func escaped(_ text: String) -> String { Coding.escaped(text) }
+}
