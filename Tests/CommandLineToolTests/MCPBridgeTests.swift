@@ -52,6 +52,21 @@ import Testing
     }
   }
 
+  @Test(arguments: [false, true])
+  func `names the choice of local if no node has a quorum`(afterUnknownAttempt: Bool) throws {
+    let first = try FakeServer { _ in (afterUnknownAttempt ? 504 : 503, "{}") }
+    let problem = #"{"type":"/problems/no-quorum","status":503,"detail":"nothing was written"}"#
+    let isolated = try FakeServer { _ in
+      (200, #"{"jsonrpc":"2.0","id":1,"result":{"isError":true,"structuredContent":\#(problem)}}"#)
+    }
+    defer { for server in [first, isolated] { server.stop() } }
+    let call = #"{"jsonrpc":"2.0","id":1,"method":"tools/call"}"#
+    let response = try #require(lines([call], [first.url, isolated.url]).first)
+    #expect(response.contains("--consistency local"))
+    #expect(response.contains("outcome-unknown") == afterUnknownAttempt)
+    #expect(response.contains("nothing was written") != afterUnknownAttempt)
+  }
+
   @Test func `fails over when a node is down or unavailable`() throws {
     let stopped = try FakeServer { _ in (200, "") }
     stopped.stop()

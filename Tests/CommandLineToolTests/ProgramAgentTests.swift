@@ -48,7 +48,7 @@ import Testing
     let posts = server.requests.filter { $0.method == "POST" }
     #expect(
       posts.map(\.path).sorted()
-        == ["q1", "q2", "q3"].map { "/v1/questions/\($0)/answers?consistency=quorum" })
+        == ["q1", "q2", "q3"].map { "/v1/questions/\($0)/answers" })
     #expect(posts.allSatisfy { $0.headers.contains("Authorization: Bearer secret") })
     #expect(Set(posts.compactMap { $0.headers.firstRange(of: "Idempotency-Key: ") }).count == 1)
     #expect(posts.contains { $0.body.contains(#""value":"two""#) })
@@ -161,7 +161,7 @@ import Testing
     #expect(try agent.runOnce() == 0)
     #expect(eventCount == 0)
     let posts = server.requests.filter { $0.method == "POST" }
-    #expect(posts.map(\.path) == ["/v1/questions/q1/votes?consistency=quorum"])
+    #expect(posts.map(\.path) == ["/v1/questions/q1/votes"])
     #expect(posts.map(\.body) == [#"{"answerOf":"a1","round":2}"#])
   }
 

@@ -12,7 +12,7 @@ final class FakeNode: Sendable {
 
   /// The answers received, as `question=value`.
   var answers: [String] {
-    server.requests.filter { $0.path.contains("/answers?") }.map { request in
+    server.requests.filter { $0.path.hasSuffix("/answers") }.map { request in
       let value = (try? JSONValue.parse(Array(request.body.utf8)))?["value"]?.string
       return "\(request.path.split(separator: "/")[2])=\(value ?? "")"
     }
@@ -203,7 +203,7 @@ final class EventLog: Sendable {
     defer { for stop in [node.stop, server.stop] { stop() } }
     try Self.agent(node.url, server.url, EventLog()).run(isOnce: true)
     let posts = node.requests.filter { $0.method == "POST" }
-    #expect(posts.map(\.path) == debate.lists.map { "/v1/questions/q/\($0)?consistency=quorum" })
+    #expect(posts.map(\.path) == debate.lists.map { "/v1/questions/q/\($0)" })
     #expect(posts.last?.body == #"{"answerOf":"a1","round":1}"#)
   }
 
@@ -216,7 +216,7 @@ final class EventLog: Sendable {
       $0.registration = AgentRegistration("small", "Asks a model.", "answer")
     }.run(isOnce: true)
     #expect(events.all == ["registered a1", "q1=x"])
-    #expect(node.paths.prefix(2) == ["/v1/agents/me", "/v1/agents/register?consistency=quorum"])
+    #expect(node.paths.prefix(2) == ["/v1/agents/me", "/v1/agents/register"])
     // An agent without registration settings does not register itself.
     let other = try FakeNode("q1", isKnown: false)
     defer { other.stop() }

@@ -46,9 +46,15 @@ extension Tool {
       development.map { $0.listed(under: .development) },
     ]
     return Tool(
-      commands: commands.joined().map(\.withTargetOptions).map {
-        addressesSwarm($0) ? $0.withSwarmOption : $0
-      })
+      commands: commands.joined().map(\.withTargetOptions)
+        .map { usesSwarmData($0) ? $0.withConsistencyOption : $0 }
+        .map { addressesSwarm($0) ? $0.withSwarmOption : $0 })
+  }
+
+  private static func usesSwarmData(_ command: Subcommand) -> Bool {
+    // Serving a panel needs the ledger, whatever the level.
+    guard command.name != "panel up" else { return false }
+    return [.panel, .agent, .memory].contains(command.group) || command.name.hasPrefix("erase")
   }
 
   private static func addressesSwarm(_ command: Subcommand) -> Bool {

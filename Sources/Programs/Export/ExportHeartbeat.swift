@@ -17,7 +17,7 @@ struct ExportHeartbeat: Sendable {
   func report() throws {
     try withAnyNode(of: connect()) { node in
       let isRegistered = entry(in: try node.get("/v1/ledger/retention")) != nil
-      try report(to: node, consistency: "quorum")
+      try report(to: node)
       // Retention sees a registration only once it is final. During a stall of finality this
       // write is refused, and the one above becomes final afterwards.
       if !isRegistered { try report(to: node, consistency: "final") }
@@ -46,7 +46,7 @@ struct ExportHeartbeat: Sendable {
             let period = retention["seconds"]?.integer ?? 0
             let seconds = period > 0 ? min(period / 8, 60) : 60
             guard (SystemClock.nanoseconds - reportedAt) / 1_000_000_000 >= seconds else { return }
-            try report(to: node, consistency: "quorum")
+            try report(to: node)
             reportedAt = SystemClock.nanoseconds
           }
         } catch {
@@ -61,14 +61,14 @@ struct ExportHeartbeat: Sendable {
     retention["exporters"]?.array?.first { $0["name"]?.string == name }
   }
 
-  private func report(to node: APIClient, consistency: String) throws {
+  private func report(to node: APIClient, consistency: String? = nil) throws {
     guard let name else { return }
     _ = try node.send(
-      "PUT", "/v1/ledger/exporters/\(APIClient.escaped(name))?consistency=\(consistency)",
+      "PUT", APIClient.path("/v1/ledger/exporters/\(APIClient.escaped(name))", at: consistency),
       status.value.cursor.map { ["cursor": .string($0)] } ?? .object([]))
   }
 
-  /// A report needs a quorum, so the exporter never stays with an isolated node.
+  /// Retention sees only final reports, so the exporter never stays with an isolated node.
   private func connect() -> APIClient {
     credentials.client(endpoints, retryPolicy: .probe(milliseconds: 10_000))
       .followingFailoverRule(prefersQuorum: true)

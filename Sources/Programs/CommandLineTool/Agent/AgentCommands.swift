@@ -10,7 +10,7 @@ enum AgentCommands {
   static let common = [APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, Option.output]
   static let consistencyOption = Option.value(
     "consistency", "LEVEL", choices: ["local", "quorum", "final"],
-    "consistency level: local (default), quorum or final")
+    "local (works without a quorum), quorum or final (default: the swarm's)")
 
   static let all =
     [register, ask, answer] + debates + [close, resolve, list, AgentShow.command, AgentRun.command]
@@ -308,7 +308,9 @@ enum AgentCommands {
   private static func cleanUpToken(
     _ tokenPath: String, after error: any Error, _ client: APIClient, _ console: Console
   ) throws {
-    let isRefused = (error as? APIRefusal).map { (400..<500).contains($0.status) } ?? false
+    let isRefused =
+      (error as? APIRefusal).map { (400..<500).contains($0.status) || $0.kind == "no-quorum" }
+      ?? false
     let isUnsent =
       (error as? HTTPClientError)?.reason == .cannotConnect && client.takeRetryCounts().unknown == 0
     guard !isRefused, !isUnsent else { return try Files.remove(tokenPath) }
@@ -342,7 +344,7 @@ enum AgentCommands {
   }
 
   static func path(_ path: String, _ arguments: ArgumentList) -> String {
-    arguments.value("consistency").map { "\(path)?consistency=\($0)" } ?? path
+    APIClient.path(path, at: arguments.value("consistency"))
   }
 
   /// Prints selected fields of a reply, one per line, or the whole reply as JSON.

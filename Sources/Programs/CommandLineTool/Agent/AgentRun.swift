@@ -65,9 +65,7 @@ enum AgentRun {
 
   private static let common: [Option] = [
     APIOptions.api, APIOptions.tokenFile, APIOptions.caFile,
-    .value(
-      "consistency", "LEVEL", choices: ["local", "quorum", "final"],
-      "consistency level: local, quorum (default) or final"),
+    AgentCommands.consistencyOption,
     .flag("once", "answer the open questions, then exit"),
     .value("concurrency", "N", "concurrent runs or requests per agent (default: 1)"),
     .value(
@@ -94,7 +92,7 @@ enum AgentRun {
     }
     var clientSettings = QuestionClient.Settings(
       endpoints: try APIOptions.endpoints(arguments), token: token)
-    if let level = arguments.value("consistency") { clientSettings.consistency = level }
+    clientSettings.consistency = arguments.value("consistency")
     clientSettings.authorityFile = try APIOptions.trustedAuthority(arguments)
     clientSettings.category = arguments.value("category")
     clientSettings.positions = APIOptions.positions(arguments, tokenFile: tokenFile)

@@ -89,10 +89,10 @@ struct LabelQuestions {
     ])
   }
 
-  /// Asks a batch. A quorum has it afterward, so the loss of this node loses no question.
+  /// Asks a batch.
   func ask(_ requests: [JSONValue]) throws -> [Result<Identifier<Attempt>, APIRefusal>] {
     let reply = try client.send(
-      "POST", "/v1/questions/batch?consistency=quorum", ["questions": .array(requests)],
+      "POST", "/v1/questions/batch", ["questions": .array(requests)],
       key: APIClient.freshKey())
     guard let results = reply["results"]?.array, results.count == requests.count else {
       throw WorkFailure("the response has no result for each question")

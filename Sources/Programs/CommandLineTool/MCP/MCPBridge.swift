@@ -28,6 +28,8 @@ package final class MCPBridge: Sendable {
     case response(JSONValue, [UInt8])
     /// No response, with the reason and whether other messages arrived first.
     case failure(String, hasBegun: Bool)
+    /// No connection, with the reason.
+    case unsent(String)
     /// An HTTP error without a JSON-RPC message.
     case refusal(status: Int, String)
   }
@@ -36,17 +38,20 @@ package final class MCPBridge: Sendable {
   static let requestsMax = 64
   private let endpoints: [String]
   private let token: String?
+  private let consistency: String?
   private let authorityFile: String?
   private let console: Console
   private let state = Monitor(State())
 
   /// Creates a bridge that writes only protocol messages to standard output.
   package init(
-    _ endpoints: [String], token: String?, authorityFile: String? = nil, _ console: Console
+    _ endpoints: [String], token: String?, consistency: String? = nil, authorityFile: String? = nil,
+    _ console: Console
   ) {
     precondition(!endpoints.isEmpty, "a bridge without endpoints")
     self.endpoints = endpoints.map(APIClient.address)
     self.token = token
+    self.consistency = consistency
     self.authorityFile = authorityFile
     self.console = console
   }
@@ -127,8 +132,7 @@ package final class MCPBridge: Sendable {
     let method = message["method"]?.string ?? ""
     let fields = headers(of: message, method, version)
     var course = FailoverCourse(endpoints: endpoints, authorityFile: authorityFile)
-    var unavailableResponse: [UInt8]?
-    var reason = ""
+    var failure = MCPFailure()
     while true {
       let requirement = state.update { course.headers(for: node, &$0.preference) }
       let positionFields = position.map { [HTTPField("X-Position", $0)] } ?? []
@@ -140,8 +144,8 @@ package final class MCPBridge: Sendable {
       case .response(let response, let text) where !MCPBridge.isUnavailable(response):
         updateState(response, of: method, from: node, offer)
         return write(text)
-      case .response(let response, let text):
-        unavailableResponse = text
+      case .response(let response, _):
+        failure.record(response)
         if let dropped = position, MCPBridge.awaitsPosition(response) {
           console.error("\(Failover.droppedPosition(dropped))")
           state.update { if $0.position == dropped { $0.position = nil } }
@@ -149,24 +153,25 @@ package final class MCPBridge: Sendable {
           continue
         }
       case .refusal(let status, let detail):
-        reason = detail
+        failure.record(detail, isUnknown: status == 502 || status == 504)
         if let next = self.node(after: status, offer, from: node, &course) {
           node = next
           continue
         }
+      case .unsent(let detail): failure.record(detail, isUnknown: false)
       case .failure(let detail, let hasBegun):
-        reason = detail
+        failure.record(detail, isUnknown: true)
         // The client must resubscribe: another node does not know which events were delivered.
         if hasBegun && method == "subscriptions/listen" {
-          return writeError(request.id, code: -32_000, reason)
+          return writeError(request.id, code: -32_000, detail)
         }
       }
       let next = course.exclude(node)
       guard let next = state.update({ course.replacement(&$0.preference) }) ?? next else { break }
       node = next
     }
-    if let unavailableResponse { return write(unavailableResponse) }
-    writeError(request.id, code: -32_603, "no node is reachable: \(reason)")
+    if let response = failure.response { return write(response.compact) }
+    writeError(request.id, code: -32_603, "no node is reachable: \(failure.reason)")
   }
 
   /// Returns the node at which the failover rule repeats a refused request, if it does.
@@ -248,6 +253,7 @@ package final class MCPBridge: Sendable {
           ? .failure(reason, hasBegun: hasBegun) : .refusal(status: response.status, reason), offer
       )
     } catch {
+      guard error.reason != .cannotConnect else { return (.unsent("\(error)"), nil) }
       return (.failure("\(error)", hasBegun: hasBegun), nil)
     }
   }
@@ -272,6 +278,7 @@ package final class MCPBridge: Sendable {
       HTTPField("Idempotency-Key", APIClient.freshKey()),
     ]
     if let token { fields.append(HTTPField("Authorization", "Bearer \(token)")) }
+    if let consistency { fields.append(HTTPField("X-Consistency", consistency)) }
     let requestVersion = parameters?["_meta"]?["io.modelcontextprotocol/protocolVersion"]?.string
     if let version = requestVersion ?? (method == "initialize" ? nil : version) {
       fields.append(HTTPField("MCP-Protocol-Version", MCPBridge.encoded(version)))

@@ -27,7 +27,7 @@ enum MCPCommand {
       throw UsageError("MCP cannot sign; use an agent that was registered with --custodial")
     }
     let bridge = MCPBridge(
-      endpoints, token: token,
+      endpoints, token: token, consistency: arguments.value("consistency"),
       authorityFile: try APIOptions.trustedAuthority(arguments), console)
     // Some clients connect stdio to sockets, which cannot be opened by path. A read error counts as
     // the end of input.

@@ -19,6 +19,7 @@ enum SettingsCommand {
       token, and keys is shared or owned. Pass the operator token with --token-file; it
       is operator.token in the node or cluster directory. failureTolerance is the number
       of node failures for which invited nodes become voters and validators.
+      consistency is quorum or local: the level of the requests that name none.
       """,
     options: [
       APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,

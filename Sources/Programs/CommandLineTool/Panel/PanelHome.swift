@@ -157,7 +157,7 @@ struct PanelHome {
       try (usesPanelNodes && !arguments.has("ca-file") ? state?["caFile"]?.string : nil)
       ?? APIOptions.trustedAuthority(arguments)
     return APICredentials(token: token, authorityFile: authority).client(nodes)
-      .followingFailoverRule()
+      .followingFailoverRule().choosing(arguments.value("consistency"))
   }
 
   /// Fails with the remedy if the nodes are those of the local cluster, and all are stopped.

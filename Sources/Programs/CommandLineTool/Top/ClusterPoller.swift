@@ -126,6 +126,7 @@ package struct ClusterPoller {
     // If the observer has gone down since its last response, some fields are missing for one round.
     let client = credentials.client(
       polling: observer.endpoint, milliseconds: milliseconds)
+    client.consistency = "local"
     let members = try client.membersIfAvailable() ?? []
     if questionsDue <= SystemClock.milliseconds {
       questionsDue = SystemClock.milliseconds + ClusterPoller.questionsInterval

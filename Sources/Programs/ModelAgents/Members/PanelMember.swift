@@ -68,6 +68,8 @@ package final class PanelMember: RunnableAgent {
     nodes.endpoints = [node]
     let client = nodes.client(timeoutMilliseconds: 3_000) { [isStopped] in isStopped.value }
     client.preference.prefersQuorum = false
+    // A heartbeat concerns only this node, with or without a quorum.
+    client.consistency = "local"
     repeat {
       // `poll` reports an outage.
       if let list = try? client.get("/v1/panels/\(panel)/tasks?\(load)") {

@@ -8,8 +8,8 @@ package final class QuestionClient {
     package var endpoints: [String]
     /// The agent's token.
     package var token: String
-    /// The consistency level for answers.
-    package var consistency = "quorum"
+    /// The value of `--consistency`; with `nil` the node decides.
+    package var consistency: String?
     /// Only questions of this category, when it is set.
     package var category: String?
     /// The files that store the agent's position.
@@ -30,7 +30,7 @@ package final class QuestionClient {
     {
       APICredentials(token: token, authorityFile: authorityFile).client(
         endpoints, retryPolicy: .probe(milliseconds: timeoutMilliseconds), isCancelled: isCancelled
-      ).followingFailoverRule()
+      ).followingFailoverRule().choosing(consistency)
     }
   }
 
@@ -43,7 +43,7 @@ package final class QuestionClient {
     self.settings = settings
     client = APICredentials(token: settings.token, authorityFile: settings.authorityFile)
       .client(settings.endpoints, positions: settings.positions, isCancelled: isCancelled)
-      .followingFailoverRule()
+      .followingFailoverRule().choosing(settings.consistency)
     client.onFailover = settings.onFailover
   }
 
@@ -54,7 +54,7 @@ package final class QuestionClient {
     do {
       return (try client.get("/v1/agents/me").id(of: "the agent lookup"), false)
     } catch let refusal as APIRefusal where refusal.status == 401 {
-      let path = "/v1/agents/register?consistency=\(settings.consistency)"
+      let path = APIClient.path("/v1/agents/register", at: settings.consistency)
       do {
         let reply = try client.post(path, agent.body, key: "agent-run")
         return (try reply.id(of: "the registration"), true)
@@ -74,7 +74,7 @@ package final class QuestionClient {
   package func submit(_ body: JSONValue, to question: String, list: String = "answers") throws
     -> Submitted
   {
-    let path = "/v1/questions/\(question)/\(list)?consistency=\(settings.consistency)"
+    let path = APIClient.path("/v1/questions/\(question)/\(list)", at: settings.consistency)
     do {
       return .accepted(resent: try client.post(path, body)["resent"]?.string)
     } catch let refusal as APIRefusal where (400..<500).contains(refusal.status) {

@@ -103,6 +103,15 @@ package struct Subcommand: Sendable {
     return command
   }
 
+  /// A copy that accepts `--consistency`, if it calls nodes.
+  package var withConsistencyOption: Subcommand {
+    let hasOwn = options.contains { $0.name == APIOptions.consistency.name }
+    guard options.contains(APIOptions.api), !hasOwn else { return self }
+    var command = self
+    command.options.append(APIOptions.consistency)
+    return command
+  }
+
   /// A copy that accepts every way to name a cluster, if it accepts `APIOptions.api`.
   package var withTargetOptions: Subcommand {
     guard let index = options.firstIndex(of: APIOptions.api) else { return self }

@@ -15,6 +15,10 @@ package enum APIOptions {
   /// `--ca-file`.
   package static let caFile = Option.value(
     "ca-file", "FILE", "CA certificate for nodes with TLS (default: $SSL_CERT_FILE)")
+  /// `--consistency`, for commands that do not also offer `final`.
+  package static let consistency = Option.value(
+    "consistency", "LEVEL", choices: ["local", "quorum"],
+    "local (works without a quorum) or quorum (default: the swarm's)")
 
   /// The rules by which key files normalize texts before signing; `nil` to sign them verbatim. The
   /// program sets the node's rules, so that this module does not depend on the services.
@@ -121,6 +125,7 @@ package enum APIOptions {
   ) throws -> APIClient {
     APICredentials(token: token, authorityFile: try trustedAuthority(arguments))
       .client(try endpoints(arguments), positions: positions).followingFailoverRule()
+      .choosing(arguments.value("consistency"))
   }
 
   /// A client that has a token.
@@ -134,7 +139,7 @@ package enum APIOptions {
   package static func reader(_ arguments: ArgumentList) throws -> APIClient {
     let positions = positions(arguments, tokenFile: arguments.value("token-file"))
     return try credentials(arguments).client(try endpoints(arguments), positions: positions)
-      .followingFailoverRule()
+      .followingFailoverRule().choosing(arguments.value("consistency"))
   }
 
   /// Returns the target cluster's directory, or `nil` if nodes were specified explicitly.

@@ -69,8 +69,8 @@ package struct AgentRegistration: Sendable {
 
 extension APIClient {
   /// Registers an agent, and returns its id once the write has reached the consistency level.
-  package func register(_ agent: AgentRegistration, level: String = "quorum") throws -> String {
-    try post("/v1/agents/register?consistency=\(level)", agent.body).id(of: "the registration")
+  package func register(_ agent: AgentRegistration, level: String? = nil) throws -> String {
+    try post(Self.path("/v1/agents/register", at: level), agent.body).id(of: "the registration")
   }
 }
 
