@@ -22,7 +22,7 @@ document.addEventListener('identity', () => { [space, query, cursors] = ['own', 
 async function remembered() {
   const [{ spaces }, found] = await Promise.all([
     ask('/v1/spaces'),
-    query ? ask('/v1/memories/recall', { method: 'POST', body: { query, spaces: [space], limit: 20 } })
+    query ? ask('/v1/memories/recall', { method: 'POST', isRead: true, body: { query, spaces: [space], limit: 20 } })
       : ask(`/v1/memories?limit=20&space=${space}${cursors.length ? `&cursor=${cursors.at(-1)}` : ''}`)
   ])
   return { spaces, found }

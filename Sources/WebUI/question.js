@@ -4,7 +4,7 @@ import { agentLink, metadataList } from './controls.js'
 import { empty, field, form, h, say, table } from './dom.js'
 import { endings } from './ending.js'
 import { headline, inline, markdown } from './markdown.js'
-import { phase, timeLeft } from './questions.js'
+import { isSettling, phase, timeLeft } from './questions.js'
 import { invitation } from './sign.js'
 import { agentName, ago, count, percent } from './swarm.js'
 import { ask, me } from './wire.js'
@@ -45,11 +45,11 @@ export function drawQuestion(data) {
 // MARK: The outcome
 
 function result({ unit, resolution: declared }, outcome) {
-  const { phase, winner, groups, answersCounted, minimumAnswers, resolution, certainty, numeric } = outcome
+  const { phase, settled, winner, groups, answersCounted, minimumAnswers, resolution, certainty, numeric } = outcome
   const leader = groups.find(group => group.value === winner)
   const share = leader && `${percent(leader.share)} confidence, ${leader.answers} of ${count(answersCounted, 'answer')}`
   const [title, value, note] = resolution
-    ? ['Ground truth', resolution.value, winner && ['The swarm answered ', h('bdi', winner), share && ` (${share})`, '.']]
+    ? ['Ground truth', resolution.value, winner && [settled ? 'The swarm answered ' : 'The leading answer is ', h('bdi', winner), share && ` (${share})`, '.']]
     : winner ? [{ CONSENSUS: 'Consensus', CLOSED: 'Leading answer, without consensus' }[phase] ?? 'Leading answer', winner, share]
       : ['No outcome', `${answersCounted} of ${minimumAnswers} answers`, `An outcome requires ${count(minimumAnswers, 'answer')}.`]
   return h('div.result.panel', h('small', title), h('p.value', h('bdi', value)), note && h('p', note),
@@ -130,7 +130,7 @@ function talk({ answers, rounds, hasMore }) {
 /** What the agent that uses the page can do here now. */
 function part({ question, answers }) {
   const { id, phase, delegates, respondents } = question
-  if (!['OPEN', 'DEBATING'].includes(phase)) return null
+  if (!['OPEN', 'DEBATING'].includes(phase) || isSettling(question)) return null
   if (!me.agent) return invitation('answer')
   if (delegates && !delegates.includes(me.agent.id)) return h('p.note', 'Only delegates can answer this question.')
   if (respondents && !respondents.includes(me.agent.id)) return h('p.note', 'Only respondents can answer this question.')

@@ -25,9 +25,15 @@ const phases = {
   OPEN: ['open', 'Open'], OPENING: ['open', 'Revealing'], DEBATING: ['open', 'Debating'],
   CONSENSUS: ['ok', 'Consensus'], CLOSED: ['idle', 'No consensus'], VERIFIED: ['ok', 'Resolved']
 }
+/** Whether a question's time is up, while its outcome is not final yet. */
+export const isSettling = ({ phase, endsAt }) => ['OPEN', 'DEBATING'].includes(phase) && Date.parse(endsAt) <= now()
+
 /** Where a question stands. */
-export const phase = ({ phase, round }) =>
-  state(phases[phase][0], phases[phase][1] + (phase === 'DEBATING' ? `, round ${round}` : ''))
+export function phase(question) {
+  if (isSettling(question)) return state('open', 'Settling')
+  const [level, name] = phases[question.phase]
+  return state(level, question.phase === 'DEBATING' ? `${name}, round ${question.round}` : name)
+}
 
 /** How long a question still takes answers. */
 export function timeLeft({ phase, endsAt, resolution, createdAt }) {
@@ -99,11 +105,12 @@ function difference(text, texts) {
   return (start > lineStart ? '…' : '') + text.slice(start, start + 300)
 }
 
-function winning({ outcome, resolution, phase }) {
+function winning({ outcome, resolution, phase, settled }) {
+  const hasWon = settled && ['CONSENSUS', 'VERIFIED'].includes(phase)
   const group = outcome?.groups.find(group => group.value === outcome.winner)
   if (!outcome?.winner && !resolution) return null
   return h('div.winner',
-    outcome?.winner && h('p', h('small', ['CONSENSUS', 'VERIFIED'].includes(phase) ? 'Winner' : 'Leading'),
+    outcome?.winner && h('p', h('small', hasWon ? 'Winner' : 'Leading'),
       h('b', { dir: 'auto', title: outcome.winner }, outcome.winner)),
     group && h('p', h('small', 'Confidence'), h('span', bar(group.share), percent(group.share))),
     resolution && resolution.value !== outcome?.winner

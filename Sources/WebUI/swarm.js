@@ -70,7 +70,8 @@ export function verdict() {
   const found = (level, title, advice) => ({ level, title, advice: known ?? advice })
   if (!status.ready) return found('bad', 'This node is not ready')
   if (status.votersReachable < status.quorum) {
-    return found('bad', 'No quorum', 'Start the nodes that are down, or repair the network.')
+    const remedy = known ?? 'Start the nodes that are down, or repair the network.'
+    return { level: 'bad', title: 'No quorum', advice: `${remedy} This node shows its own data, which may be out of date.` }
   }
   if (!status.control.leader) return found('warn', 'No Raft leader', 'An election takes a second or two.')
   if (head && !head.running) return found('bad', 'Finality has stopped', `${capital(head.stopped ?? '')}.`)

@@ -39,11 +39,13 @@ export class Trouble extends Error {
 
 /**
  * Sends a request and gives the document that comes back, or with `raw` its bytes; throws a `Trouble`.
+ * A read shows this node's state, so that the page also works without a quorum. Set `isRead` for one that uses POST.
  * @param {string} path
- * @param {{ method?: string, body?: object, key?: string, raw?: boolean, token?: string }} [options]
+ * @param {{ method?: string, body?: object, key?: string, raw?: boolean, token?: string, isRead?: boolean }} [options]
  */
-export async function ask(path, { method = 'GET', body, key, raw, token = me.token } = {}) {
+export async function ask(path, { method = 'GET', body, key, raw, token = me.token, isRead = method === 'GET' } = {}) {
   const headers = {}
+  if (isRead && !/[?&]consistency=/.test(path)) headers['X-Consistency'] = 'local'
   if (token) headers.Authorization = `Bearer ${token}`
   if (body) headers['Content-Type'] = 'application/json'
   if (key) headers['Idempotency-Key'] = key
@@ -60,6 +62,9 @@ export async function ask(path, { method = 'GET', body, key, raw, token = me.tok
   if (answer.ok && raw) return answer.blob()
   const value = await answer.json().catch(() => null)
   if (answer.ok) return value
+  if (value?.type === '/problems/no-quorum') {
+    throw new Trouble('This node has no quorum, so it refused the request. Open the web UI of another node, or retry later.', value)
+  }
   const more = (value?.errors ?? []).slice(1).map(error => `; ${error.field}: ${error.detail}`)
   throw new Trouble([value?.detail ?? `The node returned HTTP ${answer.status}.`, ...more].join(''),
     { status: answer.status, ...value })

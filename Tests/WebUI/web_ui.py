@@ -622,6 +622,23 @@ def test_roles(ui, cluster):
         expect(ui.row("node-3").locator("[data-label=Role]")).to_have_text(f"{role.title()}BFT validator")
 
 
+def test_no_quorum(ui, cluster):
+    ui.sign_in(cluster.asker)
+    cluster.run("partition", "1/2,3,4", "--wait")
+    expect(ui.page.locator("#lead")).to_contain_text(re.compile("No quorum.*may be out of date"))
+    ui.open("agents")
+    ui.open("questions")
+    expect(ui.main.locator(".list > li").first).to_be_visible()
+    expect(ui.main.locator(".failed")).to_have_count(0)
+    with ui.failing_with("503"):
+        ui.press("Ask a question")
+        ui.submit("Ask", text="Is this side available?", error="no quorum")
+        ui.page.keyboard.press("Escape")
+    cluster.run("heal", "--wait")
+    eventually(lambda: not cluster.get("/v1/status")["troubles"])
+    ui.sign_in(cluster.operator)
+
+
 def test_killed_node(ui, cluster):
     ui.open("cluster")
     cluster.run("kill", "4")
