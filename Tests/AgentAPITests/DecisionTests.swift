@@ -72,7 +72,7 @@ import Testing
     #expect(http.node.calls.computations == 1)
   }
 
-  @Test func `a stale outcome is served while answers arrive faster than it is recomputed`()
+  @Test func `only a local read gets a stale outcome when recomputing takes too long`()
     throws
   {
     let question = try question(answers: 300)
@@ -81,16 +81,18 @@ import Testing
     let asOf = http.get(path).json["asOf"]
     http.node.wallMilliseconds += 1_000
     try http.answer(question, by: 301...301)
-    let late = http.start(.get, path)
+    let late = http.start(.get, "\(path)?consistency=local")
+    let byDefault = http.start(.get, path)
     // This client may have seen newer state than the cached outcome.
     var seen = SwarmPosition()
     seen.advance(http.node.lane, to: 1)
-    let strict = http.start(.get, path, headers: [HTTPField("X-Position", "\(seen)")])
+    let strict = http.start(
+      .get, "\(path)?consistency=local", headers: [HTTPField("X-Position", "\(seen)")])
     http.node.requestWaits.advance(to: http.node.now + .seconds(5))
     settle()
     #expect(late.reply?.json["answersCounted"]?.integer == 300)
     #expect(late.reply?.json["asOf"] == asOf)
-    #expect(strict.reply?.status == 503)
+    #expect(strict.reply?.status == 503 && byDefault.reply?.status == 503)
     #expect(http.get(path).json["answersCounted"]?.integer == 301)
   }
 

@@ -15,7 +15,8 @@ extension EventFeed {
   /// Computes the current states of a topic, one event per kind and subject; none on failure.
   /// Completes once, in a later loop iteration.
   package func states(of topic: Topic, completion: @escaping ([FeedEvent]) -> Void) {
-    let context = RequestContext(since: backend.now)
+    var context = RequestContext(since: backend.now)
+    context.options.defaultLevel = .local
     do throws(APIProblem) {
       switch try QuestionHandler(shared: shared, outcomes: outcomes, context: context).states(
         of: topic, ClusterEvent(shared))

@@ -1,6 +1,6 @@
 internal import SwarmBackend
 internal import HandlerKit
-package import AnswerCore
+internal import AnswerCore
 package import ExecutionCore
 internal import Operations
 internal import Primitives
@@ -14,7 +14,7 @@ extension TypedEndpoint<QuestionHandler, ConsensusRequest, ConsensusView> {
       "getConsensus",
       .init(.get, "/v1/questions/{questionId}/consensus", sdk: "questions.consensus"),
       "Returns a question's tentative or final outcome, optionally once it is settled.", .open,
-      .nodeOrLedger, policy: .read(of: .swarm),
+      .nodeOrLedger, policy: .read(of: .swarm).withoutRoundIfWaiting,
       problems: [.notFound, .notReady, .overloaded, .storageFailed], $0)
   }
 }
@@ -78,10 +78,10 @@ package struct TentativeView: DescribedObject {
 package typealias ConsensusView = Either<TentativeView, FinalOutcome>
 
 extension ConsensusView {
-  package var state: (lifecycle: QuestionLifecycle, isSettled: Bool) {
+  package var isSettled: Bool {
     switch self {
-    case .first(let view): (view.report.progress.lifecycle, view.report.progress.isSettled)
-    case .second(let outcome): (outcome.lifecycle, outcome.lifecycle.isOver)
+    case .first(let view): view.report.progress.isSettled
+    case .second(let outcome): outcome.lifecycle.isOver
     }
   }
 
@@ -180,17 +180,32 @@ package struct ConsensusRequest: Request {
 
 extension QuestionHandler {
   func getConsensus(_ request: ConsensusRequest) throws(APIProblem) -> Deferred<ConsensusView> {
+    guard request.waitMilliseconds > 0 else { return try currentConsensus() }
+    let id = try context.questionID()
     // Without room, the client gets the tentative outcome and polls.
-    guard request.waitMilliseconds > 0, shared.hasRoomToWait() else {
-      return try currentConsensus()
+    let wait = shared.hasRoomToWait() ? request.waitMilliseconds : 0
+    let deadline = context.start + .milliseconds(wait)
+    // A request that will need the round has it first, so that a minority refuses it promptly.
+    let start: Deferred<Void> = maySeeSettlement(of: id) ? .now(()) : try catchUpUnlessFinal()
+    return try start.then { () throws(APIProblem) in
+      try questions.waitForEnd(of: id, for: context, until: deadline)
+    }.then { () throws(APIProblem) in
+      try requireServing()
+      return questions.isSettled(id) ? .now(()) : try catchUpUnlessFinal()
+    }.then { () throws(APIProblem) in
+      try afterWait.currentConsensus()
     }
-    let deadline = context.start + .milliseconds(request.waitMilliseconds)
-    return try questions.waitForEnd(of: try context.questionID(), for: context, until: deadline)
-      .then {
-        () throws(APIProblem) in
-        try requireServing()
-        return try afterWait.currentConsensus()
-      }
+  }
+
+  /// Whether a question can settle at this node from now on. Of one that is unknown or settled
+  /// already, other nodes may have the ask or a ground truth.
+  private func maySeeSettlement(of id: QuestionID) -> Bool {
+    shared.isFinalizing && !questions.isSettled(id) && questions.summary(of: id) != nil
+  }
+
+  /// A final read states its height instead.
+  private func catchUpUnlessFinal() throws(APIProblem) -> Deferred<Void> {
+    wantsFinal ? .now(()) : try shared.catchUp(context)
   }
 
   private func currentConsensus() throws(APIProblem) -> Deferred<ConsensusView> {
@@ -208,10 +223,10 @@ extension QuestionHandler {
     of questions: [QuestionSummary]
   ) throws(APIProblem) -> Deferred<[DecidedQuestion]> {
     if let snapshots = try outcomes.decideInline(questions) { return .now(snapshots) }
+    let acceptsStale = context.options.level == .local && context.position.isOrigin
     return .later { done in
       outcomes.decide(
-        questions, until: context.deadline, acceptingStale: context.position.isOrigin,
-        completion: done)
+        questions, until: context.deadline, acceptingStale: acceptsStale, completion: done)
     }
   }
 }

@@ -11,7 +11,7 @@ extension Endpoint<QuestionHandler> {
   static let work = Endpoint(
     "listWork", .init(.get, "/v1/agents/{agentId}/work", sdk: "questions.work"),
     "Lists the answers and debate votes that the calling agent owes, earliest deadline first.",
-    .agent, policy: .read(of: .swarm).polled.small,
+    .agent, policy: .read(of: .swarm).polled.small.withoutRoundIfWaiting,
     problems: [.forbidden, .notReady, .overloaded, .storageFailed], QuestionHandler.listWork)
 }
 
@@ -149,8 +149,16 @@ extension QuestionHandler {
   private func waitForWork(
     _ request: WorkRequest, except: Set<WorkID>, until deadline: Instant, rechecks: Bool
   ) throws(APIProblem) -> Deferred<WorkList> {
-    guard backend.now < deadline, !context.isDisconnected() else {
+    guard request.waitMilliseconds > 0, !context.isDisconnected() else {
       return .now(WorkList(items: []))
+    }
+    guard backend.now < deadline else {
+      // Only a node that has caught up can say that there is no work.
+      var lastLook = request
+      lastLook.waitMilliseconds = 0
+      return try shared.catchUp(context).then { [lastLook] () throws(APIProblem) in
+        try listWork(lastLook, except: except, until: deadline)
+      }
     }
     try requireServing()
     guard shared.hasRoomToWait() else {

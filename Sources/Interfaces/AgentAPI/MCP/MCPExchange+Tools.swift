@@ -45,17 +45,10 @@ extension MCPExchange {
     let timeout = try MCPOutcomeWait.timeout(in: arguments)
     let waitNames = [MCPOutcomeWait.rule.name, "waitMilliseconds"]
     let consensus = try tool.call(arguments.filter { !waitNames.contains($0.key) }, from: call)
-    return try api.run(consensus, as: .getConsensus, on: api.service.questionHandler).then { view in
-      guard MCPOutcomeWait.isOpen(view, at: api.service) else {
-        return .now(reply(tool.result(view.json)))
-      }
-      let wait = MCPOutcomeWait(api, consensus, for: timeout)
-      guard let token = progressToken, acceptsStream else {
-        return .later { done in
-          wait.begin(from: view, report: nil) { done(.success(reply(outcome($0, tool)))) }
-        }
-      }
-      return .now(stream(wait, from: view, token, tool))
+    let wait = MCPOutcomeWait(api, consensus, for: timeout)
+    if let token = progressToken, acceptsStream { return .now(stream(wait, token, tool)) }
+    return .later { done in
+      wait.begin(report: nil) { done(.success(reply(outcome($0, tool)))) }
     }
   }
 
@@ -65,20 +58,18 @@ extension MCPExchange {
     return token?.string != nil || token?.integer != nil ? token : nil
   }
 
-  private func outcome(_ end: MCPOutcomeWait.End, _ tool: MCPTool) -> MCPResult {
+  private func outcome(_ end: Result<ConsensusView, APIProblem>, _ tool: MCPTool) -> MCPResult {
     switch end {
-    case .settled(let view): tool.result(view.json)
-    case .open(let view):
+    case .success(let view) where view.isSettled: tool.result(view.json)
+    case .success(let view):
       tool.result(
         view.json,
         preface: "The question is not settled yet. Call await_outcome again to keep waiting.")
-    case .refused(let problem): .refusal(problem)
+    case .failure(let problem): .refusal(problem)
     }
   }
 
-  private func stream(
-    _ wait: MCPOutcomeWait, from view: ConsensusView, _ token: JSONValue, _ tool: MCPTool
-  ) -> Reply {
+  private func stream(_ wait: MCPOutcomeWait, _ token: JSONValue, _ tool: MCPTool) -> Reply {
     .stream(contentType: WatchHub.mediaType) { sink in
       sink.onClosed = { _ in wait.cancel() }
       let report = { (answers: Int64, required: Int64) in
@@ -92,7 +83,7 @@ extension MCPExchange {
         ]
         sink.write(MCPExchange.event(notification.compact))
       }
-      wait.begin(from: view, report: report) { end in
+      wait.begin(report: report) { end in
         sink.write(MCPExchange.event(message(outcome(end, tool))))
         sink.close()
       }

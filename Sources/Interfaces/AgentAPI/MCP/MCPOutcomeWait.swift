@@ -1,5 +1,4 @@
 internal import AgentService
-internal import AnswerCore
 internal import HandlerKit
 internal import JSONText
 internal import Primitives
@@ -8,16 +7,9 @@ internal import ServiceKit
 
 /// A wait for a question to settle, short enough that clients do not time out.
 ///
-/// The consensus endpoint does the waiting. For progress reports, it is called once a second.
+/// One call of the consensus endpoint does the waiting. Progress reports come from this node's
+/// replica, so that they cost no round to a majority.
 final class MCPOutcomeWait {
-  /// The result of the wait.
-  enum End {
-    case settled(ConsensusView)
-    /// The wait timed out.
-    case open(ConsensusView)
-    case refused(APIProblem)
-  }
-
   /// The OpenAI Agents SDK and AutoGen time out after five seconds, other clients after thirty.
   static let rule = FieldRule(
     "waitSeconds", .integer(1...25), defaultValue: "4", "Seconds to wait for the outcome.")
@@ -25,18 +17,18 @@ final class MCPOutcomeWait {
 
   private let api: AgentAPI
   private let consensus: OperationCall
-  private let deadline: Instant
+  private let timeout: TimeSpan
+  private let progressTimer: MCPTimer
   private var report: ((Int64, Int64) -> Void)?
-  private var done: ((End) -> Void)?
+  private var done: ((Result<ConsensusView, APIProblem>) -> Void)?
   private var reportedCount: Int64 = -1
-
-  private var now: Instant { api.service.backend.now }
 
   /// `consensus` is the call that reads the question's state.
   init(_ api: AgentAPI, _ consensus: OperationCall, for timeout: TimeSpan) {
     self.api = api
     self.consensus = consensus
-    deadline = api.service.backend.now + timeout
+    self.timeout = timeout
+    progressTimer = MCPTimer(api.service.backend.requestWaits)
   }
 
   /// Returns the timeout that a call's arguments request.
@@ -50,63 +42,60 @@ final class MCPOutcomeWait {
     return .seconds(rule.defaultValue.flatMap { UInt64($0) } ?? 0)
   }
 
-  /// Whether a question is in its answer, reveal or debate phase, or the ledger is about to settle
-  /// it.
-  static func isOpen(_ consensus: ConsensusView, at service: AgentService) -> Bool {
-    let (lifecycle, isSettled) = consensus.state
-    if [.open, .opening, .debating].contains(lifecycle.phase) { return true }
-    return !isSettled && service.shared.isFinalizing
-  }
-
-  /// Starts the wait from the question's current state. `report` receives the current and required
-  /// answer counts. `done` is called once, in a later loop iteration.
+  /// Starts the wait. `report` receives the current and required answer counts. `done` is called
+  /// once, in a later loop iteration.
   func begin(
-    from view: ConsensusView, report: ((Int64, Int64) -> Void)?, done: @escaping (End) -> Void
+    report: ((Int64, Int64) -> Void)?, done: @escaping (Result<ConsensusView, APIProblem>) -> Void
   ) {
     self.report = report
     self.done = done
-    api.service.backend.later { [self] in wait(after: view) }
+    api.service.backend.later { [self] in
+      reportProgress()
+      wait()
+    }
   }
 
   /// Ends the wait without calling `done`.
   func cancel() {
     done = nil
     report = nil
+    progressTimer.clear()
   }
 
-  private func end(_ end: End) {
-    guard let done else { return }
-    cancel()
-    done(end)
-  }
-
-  private func wait(after view: ConsensusView) {
-    guard done != nil else { return }
-    let start = now
-    guard start < deadline else { return end(.open(view)) }
-    let (answers, required) = view.progress
-    if answers > reportedCount {
-      reportedCount = answers
-      report?(answers, required)
-    }
-    let until = report == nil ? deadline : min(deadline, start + Self.progressInterval)
-    let milliseconds = (until.since(start).nanoseconds + 999_999) / 1_000_000
+  private func wait() {
     var call = consensus
+    let milliseconds = timeout.nanoseconds / 1_000_000
     call.parameters.append(JSONMember(key: "waitMilliseconds", value: .number(milliseconds)))
-    Deferred.run { [self] in
-      handle($0, until: until)
-    } _: { () throws(APIProblem) in
-      try api.run(call, as: .getConsensus, on: api.service.questionHandler)
+    call.isDisconnected = { [self] in done == nil || consensus.isDisconnected() }
+    run(call) { [self] result in
+      guard let done else { return }
+      cancel()
+      done(result)
     }
   }
 
-  private func handle(_ result: Result<ConsensusView, APIProblem>, until: Instant) {
-    switch result {
-    case .failure(let problem): end(.refused(problem))
-    case .success(let view):
-      guard Self.isOpen(view, at: api.service) else { return end(.settled(view)) }
-      // An endpoint that has stopped waiting early would do so again.
-      if now < until { end(.open(view)) } else { wait(after: view) }
+  private func reportProgress() {
+    guard report != nil else { return }
+    var call = consensus
+    call.parameters.removeAll { $0.key == "consistency" }
+    call.parameters.append(JSONMember(key: "consistency", value: "local"))
+    run(call) { [self] result in
+      guard let report else { return }
+      // The waiting call reports a problem that lasts.
+      if case .success(let view) = result, view.progress.answers > reportedCount {
+        reportedCount = view.progress.answers
+        report(view.progress.answers, view.progress.required)
+      }
+      guard self.report != nil, progressTimer.hasCapacity else { return }
+      progressTimer.set(at: api.service.backend.now + Self.progressInterval, reportProgress)
+    }
+  }
+
+  private func run(
+    _ call: OperationCall, completion: @escaping (Result<ConsensusView, APIProblem>) -> Void
+  ) {
+    Deferred.run(completion) { () throws(APIProblem) in
+      try api.run(call, as: .getConsensus, on: api.service.questionHandler)
     }
   }
 }

@@ -1,7 +1,7 @@
 internal import Primitives
 internal import ServiceKit
 
-/// A one-shot timer for MCP requests that wait for events.
+/// A one-shot timer for MCP requests that wait for events or report progress.
 final class MCPTimer {
   /// The maximum number of active timers, which leaves wait slots for other requests.
   private static let countMax = 512
@@ -10,6 +10,9 @@ final class MCPTimer {
   private var wait: WaitID<Bool>?
 
   init(_ waits: PendingRequests) { self.waits = waits }
+
+  /// Whether another timer may be set.
+  var hasCapacity: Bool { waits.count(.event) < Self.countMax }
 
   /// Throws if too many clients are waiting for events.
   static func checkCapacity(_ waits: PendingRequests) throws(APIProblem) {
