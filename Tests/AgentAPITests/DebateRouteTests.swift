@@ -254,8 +254,9 @@ struct QuestionPhaseTests {
     #expect(phases(question) == ["OPEN"])
     http.node.wallMilliseconds = deadline + 1
     http.node.finalSummary.advance(to: deadline - 5)
-    #expect(phases(question) == [waiting] && phases(plain) == ["CLOSED"])
+    #expect(phases(question) == [waiting] && phases(plain) == ["OPEN"])
     http.node.finalSummary.advance(to: deadline + 501)
+    try setPhase(.closed, of: plain)
     try setPhase(phase, of: question)
     #expect(phases(question) == [reported])
     #expect(
@@ -269,26 +270,6 @@ struct QuestionPhaseTests {
     try setPhase(.closed, of: question)
     #expect(phases(question) == ["CLOSED"])
     #expect(Set(listed("phase=CLOSED")) == [plain, question])
-  }
-
-  @Test func `ground truth that the ledger rejected does not verify a settled question`() throws {
-    let question = ask("")
-    try setPhase(.closed, of: question)
-    let judge = http.register("Judge", capabilities: #"["resolve"]"#)
-    let path = "/v1/questions/\(question)"
-    #expect(http.post(path + "/resolve", token: judge.token, #"{"value":"Paris"}"#).status == 201)
-    http.node.wallMilliseconds += 2_000
-    #expect(phases(question) == ["VERIFIED"])
-    let id = try #require(QuestionID(text: question))
-    let stamp = try #require(http.node.tables.question(id)?.resolution?.stamp)
-    let refusal: [ColumnValue] = [
-      .bytes(stamp.lane.digest.bytes), .integer(Int64(stamp.number)), .integer(Int64(stamp.index)),
-      .integer(0), .integer(Int64(ResultCode.notAllowed.rawValue)), .bytes([]),
-    ]
-    http.finality.rows.append(Row(Ledger.refusedSchema, refusal))
-    http.finality.hasExecutedAll = true
-    #expect(phases(question) == ["CLOSED"] && http.get(path).json["resolution"] == .null)
-    #expect(listed("phase=CLOSED") == [question] && listed("phase=VERIFIED") == [])
   }
 
   @Test func `a question that ended early rejects answers and reports its phase`() throws {

@@ -26,19 +26,15 @@ struct ManyAnswersTests {
     for sent in others { #expect(sent.reply?.json["answersCounted"]?.integer == 301) }
   }
 
-  @Test func `the phase of a question with many answers is computed off the loop`() throws {
+  @Test func `a question's phase needs no outcome, even after its deadline`() throws {
     let question = http.ask(http.register("Ada"))
     try http.answer(question, by: 1...300)
-    // The second request reuses the first one's cached outcome.
-    for (phase, expected) in [("OPEN", [0, 0]), ("CLOSED", [1, 0])] {
-      for (path, computations) in zip(["/v1/questions/\(question)", "/v1/questions"], expected) {
-        let before = http.node.calls.computations
-        let json = http.get(path).json
-        #expect((json["questions"]?.array?.first ?? json)["phase"]?.string == phase)
-        #expect(http.node.calls.computations == before + computations, "\(phase) \(path)")
-      }
-      http.node.wallMilliseconds += 3_600_001
+    http.node.wallMilliseconds += 3_600_001
+    for path in ["/v1/questions/\(question)", "/v1/questions"] {
+      let json = http.get(path).json
+      #expect((json["questions"]?.array?.first ?? json)["phase"] == "OPEN")
     }
+    #expect(http.node.calls.computations == 0)
   }
 
   @Test(arguments: [10, 300] as [UInt64])
@@ -48,7 +44,8 @@ struct ManyAnswersTests {
     try http.node.evictAnswers(to: question)
     http.node.wallMilliseconds += 3_600_001
     let path = "/v1/questions/\(question)"
-    for path in ["/v1/questions", path, "\(path)/consensus", "/v1/questions"] {
+    let list = "/v1/questions?include=outcomes"
+    for path in [list, path, "\(path)/consensus", list] {
       #expect(http.get(path).status == 200)
       // One lookup for answers and one for debate messages.
       #expect(http.node.database.lookups == 2)

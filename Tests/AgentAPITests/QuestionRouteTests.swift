@@ -9,6 +9,24 @@ import Testing
 
 /// Questions: asking, lists, phases, resolution.
 struct QuestionRouteTests {
+  private func settlingClient() -> TestClient {
+    let node = TestNode(finalizes: true)
+    node.reportsFinalEvents = true
+    let http = TestClient(over: node, finality: true)
+    http.finality.servesAllRows = true
+    return http
+  }
+
+  /// Lets the ledger end the questions whose deadline has come.
+  private func finalize(_ http: TestClient) {
+    for _ in 0..<30 {
+      http.node.wallMilliseconds += 100
+      http.node.advance(milliseconds: 100)
+      http.node.runTurn()
+    }
+    http.node.settle()
+  }
+
   @Test func `a question is returned as posted`() throws {
     let http = TestClient()
     let ada = http.register("Ada")
@@ -169,7 +187,7 @@ struct QuestionRouteTests {
   }
 
   @Test func `the phase reflects the deadline, the answers and the ground truth`() {
-    let http = TestClient()
+    let http = settlingClient()
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let few = http.ask(judge, "Does anybody know it?", more: #","minimumAnswers":2"#)
     let enough = http.ask(judge, "Does somebody know it?", more: #","minimumAnswers":1"#)
@@ -181,7 +199,7 @@ struct QuestionRouteTests {
     }
     http.node.wallMilliseconds += 3_600_000
     #expect(phase(few) == "OPEN")
-    http.node.wallMilliseconds += 1
+    finalize(http)
     #expect(phase(few) == "CLOSED")
     #expect(phase(enough) == "CONSENSUS")
     for (filter, question) in [("CLOSED", few), ("CONSENSUS", enough)] {
@@ -196,7 +214,7 @@ struct QuestionRouteTests {
   }
 
   @Test func `every view of a question reports the same phase`() {
-    let http = TestClient()
+    let http = settlingClient()
     let judge = http.register("Judge", capabilities: #"["ask","answer","resolve"]"#)
     let other = http.register("Other")
     let agreed = http.ask(judge, "Does everybody agree?", more: #","minimumAnswers":2"#)
@@ -218,7 +236,8 @@ struct QuestionRouteTests {
       return views.map { $0?["phase"]?.string }
     }
     #expect(phases(agreed) == ["OPEN", "OPEN", "OPEN"])
-    http.node.wallMilliseconds += 3_600_001
+    http.node.wallMilliseconds += 3_600_000
+    finalize(http)
     #expect(phases(agreed) == ["CONSENSUS", "CONSENSUS", "CONSENSUS"])
     #expect(phases(split) == ["CLOSED", "CLOSED", "CLOSED"])
     http.post("/v1/questions/\(split)/resolve", token: judge.token, #"{"value":"Paris"}"#)
@@ -252,10 +271,9 @@ struct QuestionRouteTests {
       return ((json["questions"]?.array ?? []).map { $0["id"]?.string }, json["next"]?.string)
     }
     #expect(page().ids == [questions[2], questions[1], questions[0]])
-    http.node.wallMilliseconds += 3_600_001
-    let first = page()
+    let first = page("?include=outcomes")
     #expect(first.ids == [questions[2]])
-    let second = page("?cursor=\(try #require(first.next))")
+    let second = page("?include=outcomes&cursor=\(try #require(first.next))")
     #expect(second.ids == [questions[1], questions[0]] && second.next == nil)
   }
 
@@ -281,14 +299,17 @@ struct QuestionRouteTests {
 
   @Test(arguments: ["", "&phase=OPEN", "&category=factual", "&phase=CLOSED"])
   func `pagination lists each question once despite concurrent posts`(filter: String) {
-    let http = TestClient()
+    let http = settlingClient()
     let ada = http.register("Ada")
     var expected: Set<String> = []
     for index in 0..<30 {
       expected.insert(http.ask(ada, "What is number \(index) here?"))
       if index % 7 == 0 { http.node.wallMilliseconds += 1 }
     }
-    if filter.contains("CLOSED") { http.node.wallMilliseconds += 7_200_000 }
+    if filter.contains("CLOSED") {
+      http.node.wallMilliseconds += 7_200_000
+      finalize(http)
+    }
     var seen: [String] = []
     var cursor = ""
     repeat {

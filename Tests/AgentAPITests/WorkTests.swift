@@ -356,7 +356,7 @@ struct OutcomeWaitTests {
     let ids = [swarm.ask(#","deadlineSeconds":2"#), swarm.ask()]
     let waits = ids.map { swarm.wait(for: "/v1/questions/\($0)/consensus") }
     swarm.pass(milliseconds: 2_100)
-    #expect(waits.map { $0.reply?.json["phase"] } == ["CLOSED", nil])
+    #expect(waits.map { $0.reply?.json["phase"] } == ["OPEN", nil])
     swarm.http.post("/v1/questions/\(ids[1])/resolve", token: swarm.asker.token, #"{"value":"x"}"#)
     swarm.http.node.settle()
     #expect(waits[1].reply?.json["phase"] == "VERIFIED")

@@ -53,7 +53,7 @@ extension EventFeed {
         case .leaderboard: if hasNewUpdates { group.markDirty(topic) }
         case .cluster: group.markDirty(topic)
         case .question(let question):
-          // The same answers yield a different outcome once the deadline has passed.
+          // A question with committed answers is `opening` once the deadline has passed.
           let deadline = shared.questions.summary(of: question)?.deadlineMilliseconds ?? 0
           if last <= deadline, deadline < current { group.markDirty(topic) }
         case .questions, .agent, .ledger: break

@@ -11,7 +11,9 @@ extension FinalEvent {
   var topics: [Topic] {
     switch kind {
     case .block: [.ledger]
-    case .reached(let question, _), .debate(let question, _, _): [.question(question)]
+    // The ledger emits it for every question that has enough answers, even for a tie.
+    case .reached(let question, let outcome): outcome.hasSupermajority ? [.question(question)] : []
+    case .debate(let question, _, _): [.question(question)]
     case .closed(let question, _, _): [.questions, .question(question)]
     case .record(let agent, _): [.agent(agent)]
     }

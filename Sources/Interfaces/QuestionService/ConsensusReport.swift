@@ -123,7 +123,7 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<ConsensusReport> {
     let hasDecision = { questions.hasDecision(on: question.question) }
     let computed: Deferred<[DecidedQuestion]> =
-      hasDecision() ? .now([]) : try tentativeOutcome(of: question)
+      hasDecision() ? .now([]) : try outcomes(of: [question])
     return try computed.then { decided throws(APIProblem) in
       // The ledger may have decided meanwhile.
       guard let decided = decided.first, !hasDecision() else {
@@ -139,15 +139,6 @@ extension QuestionHandler {
           return report
         }
       }
-    }
-  }
-
-  private func tentativeOutcome(of question: QuestionSummary) throws(APIProblem) -> Deferred<
-    [DecidedQuestion]
-  > {
-    try questions.outcomeCorrection(of: question.question).then { correction throws(APIProblem) in
-      if let correction { outcomes.apply(correction, to: question.question) }
-      return try outcomes(of: [question])
     }
   }
 

@@ -85,9 +85,7 @@ extension QuestionHandler {
             questions.answer(by: agent, to: summary.question)?.stamp ?? summary.stamp
           )
         }
-      ).then { rows throws(APIProblem) in
-        try questions.acceptedVersions(of: rows, to: summary.question)
-      }
+      )
     }
     let queries = agents.map { FinalQuery.answer(summary.question, $0) }
     return try readFinal(.all(queries)).map { rows throws(APIProblem) in

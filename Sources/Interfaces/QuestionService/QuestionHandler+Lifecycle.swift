@@ -26,7 +26,7 @@ extension QuestionProgress {
 
 /// The phases of questions, as lists and writes need them.
 extension QuestionHandler {
-  /// Whether a question may match a list's filter, as far as is known without the ledger's rows.
+  /// Whether a question may match a list's filter, before its progress is known.
   func mayList(_ question: QuestionSummary, _ filter: QuestionConditions) -> Bool {
     if let agent = filter.unansweredBy, let terms = question.terms, !terms.admits(agent) {
       return false
@@ -38,9 +38,9 @@ extension QuestionHandler {
     if phase == .open, filter.unansweredBy != nil, now > question.deadlineMilliseconds {
       return false
     }
-    // The ledger may have rejected the ground truth, or the question, which then counts as closed.
-    let finalPhase = questions.ledgerLifecycle(of: question.question)?.phase ?? .closed
-    return phase == questions.presumedLifecycle(of: question, at: now).phase || phase == finalPhase
+    // A question that the ledger has rejected counts as closed.
+    if phase == .closed, question.refusal != nil { return true }
+    return phase == questions.presumedLifecycle(of: question, at: now).phase
   }
 
   /// Rejects initial answers to a question that the ledger has moved to a later phase or ended.

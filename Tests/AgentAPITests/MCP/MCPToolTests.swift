@@ -124,14 +124,14 @@ struct MCPToolTests {
     #expect(http.node.requestWaits.count(.question) == 0)
   }
 
-  @Test func `a wait for an outcome returns when the question closes`() throws {
+  @Test func `without a ledger, a wait returns the unsettled outcome at the deadline`() throws {
     let id = http.ask(ada, more: #","deadlineSeconds":10"#)
     let sent = try client.call("await_outcome", ["question": .string(id), "waitSeconds": "25"])
     http.node.wallMilliseconds += 10_001
     http.node.advance(milliseconds: 10_001)
-    #expect(sent.result["structuredContent"]?["phase"]?.string == "CLOSED", "\(sent.text)")
+    #expect(sent.result["structuredContent"]?["phase"]?.string == "OPEN", "\(sent.text)")
     let later = try client.call("await_outcome", ["question": .string(id)])
-    #expect(later.text.hasPrefix("The question closed with only"), "\(later.text)")
+    #expect(later.text.contains("The question is not settled; its time ran out"), "\(later.text)")
   }
 
   @Test func `progress notifications are streamed before the result`() throws {

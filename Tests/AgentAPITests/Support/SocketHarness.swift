@@ -9,12 +9,22 @@ import Testing
 final class SocketHarness {
   let sockets = SteppedSockets()
   let feed = ScriptedFeed()
-  let node = TestNode()
+  let node: TestNode
   let api: AgentAPI
 
   /// Serves topics from the scripted feed, or from the node's own events.
-  init(usesNodeFeed: Bool = false) {
-    let service = AgentService(backend: node)
+  convenience init(usesNodeFeed: Bool = false) {
+    let node = TestNode()
+    self.init(node, AgentService(backend: node), usesNodeFeed: usesNodeFeed)
+  }
+
+  /// Serves the events of another client's node.
+  convenience init(sharing http: TestClient) {
+    self.init(http.node, http.api.service, usesNodeFeed: true)
+  }
+
+  private init(_ node: TestNode, _ service: AgentService, usesNodeFeed: Bool) {
+    self.node = node
     let events: any TopicFeed = usesNodeFeed ? service.events : feed
     let topics = TopicRegistry(events, later: { [unowned node] in node.later($0) }) { [sockets] in
       RecordingGroup(sockets)

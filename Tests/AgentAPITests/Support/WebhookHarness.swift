@@ -17,8 +17,8 @@ final class WebhookHarness: WebhookBackend {
   private(set) var posted: [WebhookMessage] = []
 
   /// Starts a new node, or restarts the given one.
-  init(over node: TestNode? = nil) {
-    http = TestClient(over: node ?? TestNode())
+  init(over node: TestNode? = nil, finality: Bool = false) {
+    http = TestClient(over: node ?? TestNode(), finality: finality)
     eligibleNodes = [http.node.node]
     dispatcher = WebhookDispatcher(for: http.api.service.events, at: self)
     http.api.service.webhooks = dispatcher

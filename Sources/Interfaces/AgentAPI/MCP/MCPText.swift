@@ -78,6 +78,10 @@ enum MCPText {
     case ("CLOSED", nil): return "The question closed with only \(count)."
     default:
       let leader = plurality.map { " Current plurality: \(line($0))" } ?? ""
+      // Timestamps have one length, and so sort as text.
+      if let now = view["asOf"]?["at"]?.string, let end = view["endsAt"]?.string, now > end {
+        return "The question is not settled; its time ran out at \(end), with \(count).\(leader)"
+      }
       return
         "The question is open, with \(count); "
         + "this may change at \(format(view["endsAt"])).\(leader)"

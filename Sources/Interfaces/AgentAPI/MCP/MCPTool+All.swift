@@ -39,8 +39,8 @@ extension MCPTool {
         + " agent that gave it, and may be you. Vote last: the round may end with it."),
     MCPTool(
       "consensus", "Get the current outcome", .readOnly, .endpoints(["getConsensus"]),
-      "Returns a question's current outcome without waiting: the winner, groups of equal answers"
-        + " with their weights, and whether it is still open.",
+      "Returns a question's current outcome without waiting: the leader (winner) and groups of"
+        + " equal answers with their weights. Only a settled question has an answer.",
       firstLine: MCPText.outcomeSummary),
     MCPTool(
       "explain", "Explain an outcome", .readOnly, .endpoints(["explainQuestion"]),
