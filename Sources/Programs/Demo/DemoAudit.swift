@@ -1,7 +1,7 @@
 internal import JSONText
 internal import ProgramKit
 
-/// The final check of every node's data against the acknowledged answers.
+/// The final check of every node's own replica against the acknowledged answers.
 struct DemoAudit {
   let inspection: NodeInspection
   let nodeCount: Int
@@ -13,7 +13,8 @@ struct DemoAudit {
     var findings: [String] = []
     for node in 0..<nodeCount {
       for (index, question) in questions.enumerated() {
-        let page = try inspection.get("/v1/questions/\(question)/answers?limit=100", at: node)
+        let path = "/v1/questions/\(question)/answers?limit=100&consistency=local"
+        let page = try inspection.get(path, at: node)
         guard let answers = page["answers"]?.array else {
           throw WorkFailure("a list of answers", lacks: "answers")
         }
@@ -33,7 +34,8 @@ struct DemoAudit {
     var findings: [String] = []
     for node in 0..<nodeCount {
       for tally in tallies {
-        let score = try inspection.get("/v1/agents/\(tally.agent.id)", at: node)["score"]
+        let path = "/v1/agents/\(tally.agent.id)?consistency=local"
+        let score = try inspection.get(path, at: node)["score"]
         guard let resolved = score?["resolvedAnswers"]?.integer,
           let correct = score?["correct"]?.integer
         else { throw WorkFailure("an agent", lacks: "its score") }

@@ -11,8 +11,9 @@ package enum DemoCommand {
       details: """
         Starts four nodes in a temporary directory. Five language detectors act as agents
         and identify the language of fragments from this host's translations. Midway, one
-        node is killed with SIGKILL and restarted. At the end, every acknowledged answer
-        is read back from every node. The nodes are then stopped, unless you pass --keep.
+        node is killed with SIGKILL and restarted. Later it is cut off: by default it refuses
+        a write, and with consistency=local it accepts one. At the end, every acknowledged
+        answer is read back from every node. The nodes then stop, unless you pass --keep.
         With --spelling, --dictionary or --allow-missing, nine spelling checkers correct
         misspellings from codespell's dictionary instead.
         Exits with 1 if a check fails, and with 2 if packages are missing.

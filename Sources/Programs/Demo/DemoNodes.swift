@@ -1,4 +1,5 @@
 internal import Configuration
+internal import JSONText
 internal import Platform
 internal import ProgramKit
 internal import Telemetry
@@ -42,6 +43,19 @@ final class DemoNodes: Sendable {
     guard try cluster.value.kill(index + 1) else {
       throw WorkFailure("cannot kill node-\(index + 1): it is not running")
     }
+  }
+
+  /// Cuts a node off from all others while `body` runs.
+  func isolating<Value>(_ index: Int, _ body: () throws -> Value) throws -> Value {
+    let node = nodes[index]
+    let faults = nodes.filter { $0.id != node.id }.map { peer -> JSONValue in
+      ["peer": .string(peer.id), "block": .bool(true)]
+    }
+    try AdminRequests.send(
+      AdminRequests.line(["command": "faults", "faults": .array(faults)]), to: node)
+    let result = Result(catching: body)
+    try AdminRequests.send(AdminRequests.heal, to: node)
+    return try result.get()
   }
 
   /// Stops all nodes, and returns the numbers of any that are still running.

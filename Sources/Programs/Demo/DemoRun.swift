@@ -33,9 +33,12 @@ struct DemoRun: Sendable {
     let questionIDs = try ask(participants)
     let (verdicts, outage) = try settle(questionIDs, participants, start)
     let milliseconds = SystemClock.milliseconds - start
+    let operationCount = try operations() - operationsBefore
+    let partition = DemoPartition(
+      nodes: nodes, token: participants.askerToken, progress: progress, isCancelled: isCancelled)
     return try inspect(
       questionIDs, participants, verdicts: verdicts, outage: outage, milliseconds: milliseconds,
-      operationsBefore: operationsBefore)
+      operations: operationCount, partitionChecks: try partition.run())
   }
 
   private var isCancelled: @Sendable () -> Bool {
@@ -50,8 +53,7 @@ struct DemoRun: Sendable {
       isCancelled: isCancelled)
     return try questions.enumerated().map { index, question in
       client.preferredIndex = index % nodes.endpoints.count
-      return try client.post("/v1/questions?consistency=quorum", question.body)
-        .id(of: "a question")
+      return try client.post("/v1/questions", question.body).id(of: "a question")
     }
   }
 
@@ -98,7 +100,7 @@ struct DemoRun: Sendable {
   private func inspect(
     _ questionIDs: [String], _ participants: DemoParticipants, verdicts: [DemoVerdict],
     outage: DemoOutage,
-    milliseconds: Int, operationsBefore: Int64
+    milliseconds: Int, operations: Int64, partitionChecks: [DemoCheck]
   ) throws -> DemoReport {
     progress.report("reading everything back from every node …")
     let inspection = NodeInspection(nodes.endpoints, isCancelled: isCancelled)
@@ -133,7 +135,7 @@ struct DemoRun: Sendable {
       settings: settings, panel: panel, tallies: tallies, verdicts: verdicts, states: states,
       views: settlement?.views ?? [], outage: outage,
       acknowledged: state.acknowledged, failovers: state.failovers, milliseconds: milliseconds,
-      operations: states[0].operations - operationsBefore, checks: checks)
+      operations: operations, checks: checks + partitionChecks)
   }
 
   /// Returns the highest operation count of any node.

@@ -23,7 +23,8 @@ package struct DemoSettings: Sendable {
   package static let programsMin = 3
   /// The maximum number of questions by which an agent may lead the last settled one.
   package static let leadMax = 4
-  /// The index of the node that is killed. The demo's own clients use the first node.
+  /// The index of the node that is killed, and later cut off. It is not the first node, which the
+  /// demo's own clients use.
   package static let victim = 2
 
   package init() {}
