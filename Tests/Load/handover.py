@@ -136,9 +136,9 @@ def lost(clients, address):
         # The node answers once it has come as far as the client has.
         reader.insist("GET", "/v1/questions?limit=1")
         for question, text in client.written.items():
-            status, found = reader.send("GET", f"/v1/questions/{question}")
+            status, found = reader.send("GET", f"/v1/questions/{question}?consistency=local")
             if status is None:
-                status, found = reader.send("GET", f"/v1/questions/{question}")
+                status, found = reader.send("GET", f"/v1/questions/{question}?consistency=local")
             if status != 200 or found.get("text") != text:
                 missing.append(question)
     return missing

@@ -50,7 +50,7 @@ PATHS = {
     "read": ("GET", "/v1/questions/{question}", None),
     "outcome": ("GET", "/v1/questions/{question}/consensus", None),
     "key": ("PUT", "/v1/kv/parts/key", {"value": "x" * 256}),
-    "local": ("POST", "/v1/questions", {"text": "What is there to be measured?"}),
+    "local": ("POST", "/v1/questions?consistency=local", {"text": "What is there to be measured?"}),
     "quorum": ("POST", "/v1/questions?consistency=quorum", {"text": "What is there to be measured?"}),
     "final": ("POST", "/v1/questions?consistency=final", {"text": "What is there to be measured?"}),
     "recall": ("POST", "/v1/memories/recall", {"query": "sorting letters"}),

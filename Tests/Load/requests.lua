@@ -27,6 +27,7 @@ function init(arguments)
   kind = arguments[1]
   questions, agents = lines(arguments[2]), lines(arguments[3])
   wrk.headers["Content-Type"] = "application/json"
+  wrk.headers["X-Consistency"] = "local"
 end
 
 local paths = {

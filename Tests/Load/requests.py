@@ -4,7 +4,7 @@
     requests.py [--program EXECUTABLE] [--seconds N] [--connections N] [KIND ...]
 
 Starts a cluster of its own on this host, which wrk shares with it. Each kind of request goes to all
-three nodes at once; writes are confirmed when they are on the disk of the node that took them.
+three nodes at once, at `local`: a node reads its own replica, and confirms a write once it is on its disk.
 """
 
 import argparse
@@ -116,7 +116,7 @@ def main():
             with concurrent.futures.ThreadPoolExecutor(32) as pool:
                 agents = list(pool.map(lambda number: register(nodes[0], number), range(AGENTS)))
             questions = ask(nodes[0], agents)
-            wait(nodes, f"/v1/questions/{questions[-1]}", lambda shown: True)
+            wait(nodes, f"/v1/questions/{questions[-1]}?consistency=local", lambda shown: True)
             print(f"{'':36}{'requests/s':>10}{'p50 ms':>9}{'p99 ms':>9}{'refused':>9}{'broken':>8}")
             for kind in options.kinds or KINDS:
                 about = questions

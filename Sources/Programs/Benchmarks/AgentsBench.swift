@@ -8,14 +8,16 @@ struct AgentsBench: ClusterBenchmark {
     "bench agents", summary: "Measure memory writes and searches with many agents",
     details: """
       Starts a cluster and registers many agents. A few at a time, in turn and through all
-      nodes, store a memory and recall it. A write counts once it is on the disk of the
-      node that accepted it. Prints JSON: each round and the medians, CPU time, RAM of all
-      nodes, and the disk's fsync latency. Clients and nodes share this host's CPUs. Use a
-      release build.
+      nodes, store a memory and recall it, with consistency=local. With --reads, they read
+      a question instead, in alternating rounds by default and with consistency=local:
+      first on an idle cluster, then while others write. Prints JSON: each round and the
+      medians, CPU time, RAM of all nodes, and the disk's fsync latency. Clients and nodes
+      share this host's CPUs. Use a release build.
       """,
     examples: [
       "bench agents": "about a minute",
       "bench agents --agents 100 --seconds 3": "a quick run",
+      "bench agents --reads --nodes 4 --clients 64": "the cost of default reads",
     ])
 
   let nodes: Int
@@ -23,6 +25,7 @@ struct AgentsBench: ClusterBenchmark {
   private let clients: Int
   private let seconds: Int
   private let rounds: Int
+  private let comparesReads: Bool
 
   init(_ options: inout OptionReader) {
     nodes = options.nodes(default: 3)
@@ -30,6 +33,7 @@ struct AgentsBench: ClusterBenchmark {
     clients = options.clients("number of concurrently active agents", atMost: 1_024, default: 10)
     seconds = options.seconds("seconds per round", default: 10)
     rounds = options.rounds()
+    comparesReads = options.flag("reads", "compare default reads with local ones")
   }
 
   func measure(_ cluster: LocalCluster, sync: JSONValue, _ console: Console) throws -> JSONValue {
@@ -38,6 +42,13 @@ struct AgentsBench: ClusterBenchmark {
     try pool.grow(to: agents, in: cluster)
     // Otherwise the first round pays for the registrations, and their backlog may cause rejections.
     try cluster.settle()
+    let settings: JSONValue = [
+      "nodes": .number(nodes), "agents": .number(agents), "seconds": .number(seconds),
+    ]
+    guard !comparesReads else {
+      let comparison = try ReadComparison(cluster, pool, clients: clients, seconds: seconds)
+      return settings.appending(sync, try comparison.measure(rounds: rounds, console))
+    }
     let target = LoadTarget(processes: cluster.processIDs) { Self.client($0, of: $1, pool) }
     let results = LoadRounds(
       rounds: try (1...rounds).map { number in
@@ -46,11 +57,7 @@ struct AgentsBench: ClusterBenchmark {
         return result
       })
     console.error(results.summary)
-    let settings: JSONValue = [
-      "nodes": .number(nodes), "agents": .number(agents), "seconds": .number(seconds),
-      "durability": .string(target.durability),
-    ]
-    return settings.appending(sync, results.json)
+    return settings.appending(["durability": .string(target.durability)], sync, results.json)
   }
 
   private static func client(_ number: Int, of count: Int, _ pool: AgentPool) -> LoadClient {
@@ -62,8 +69,10 @@ struct AgentsBench: ClusterBenchmark {
         "reward": .fixedPoint(5, scale: 1),
       ]
       return [("/v1/memories", episode), ("/v1/memories/recall", recall)].map { path, body in
-        PlainRequest("POST", path, token: pool.agents[index].token, body: body.compact)
-          .bytes(to: address.host)
+        PlainRequest(
+          "POST", path + "?consistency=local", token: pool.agents[index].token, body: body.compact
+        )
+        .bytes(to: address.host)
       }
     }
     return (address, HTTPCodec(requests))

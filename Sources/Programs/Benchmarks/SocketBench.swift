@@ -126,7 +126,7 @@ struct SocketBench: ClusterBenchmark {
 
   private static func ask(_ text: String, _ token: String, _ api: String) throws -> String {
     try APIClient(endpoints: [api], token: token).post(
-      "/v1/questions", ["text": .string(text), "minimumAnswers": .number(1)]
+      "/v1/questions?consistency=local", ["text": .string(text), "minimumAnswers": .number(1)]
     ).id(of: "a question")
   }
 
@@ -135,7 +135,8 @@ struct SocketBench: ClusterBenchmark {
     let client = APIClient(endpoints: [api], token: token)
     return try (0..<Self.writeCount).map { number in
       let start = SystemClock.nanoseconds
-      _ = try client.post("/v1/questions", ["text": .string("What is number \(number)?")])
+      _ = try client.post(
+        "/v1/questions?consistency=local", ["text": .string("What is number \(number)?")])
       return UInt32(clamping: (SystemClock.nanoseconds - start) / 1_000)
     }
   }
@@ -152,7 +153,7 @@ struct SocketBench: ClusterBenchmark {
       // Matches only the answer event: outcome updates go to the same topic.
       return try latencies(tracker, Self.topicSize, of: "\"question\":\"\(topic)\",\"agent\":") {
         _ = try APIClient(endpoints: [api], token: agent).post(
-          "/v1/questions/\(topic)/answers", answer)
+          "/v1/questions/\(topic)/answers?consistency=local", answer)
       }
     }
   }

@@ -76,7 +76,8 @@ struct LoopLoad: Sendable {
   /// expire unanswered, which takes one write each.
   mutating func growHistory(to count: Int) throws {
     let request = PlainRequest(
-      "POST", "/v1/questions", token: asker.token, body: Self.expiringQuestion.compact)
+      "POST", "/v1/questions?consistency=local", token: asker.token,
+      body: Self.expiringQuestion.compact)
     while questionCount < count - 1 {
       let step = min(count - 1 - questionCount, Self.historyStep)
       let clients = (0..<min(step, Self.historyConnections)).map { number -> LoadClient in

@@ -30,7 +30,7 @@ struct GossipTarget {
     ) { text, member in
       let body: JSONValue = ["text": .string(text), "minimumAnswers": .number(1)]
       _ = try APIClient(endpoints: [endpoints[member]], token: agent.token)
-        .post("/v1/questions", body)
+        .post("/v1/questions?consistency=local", body)
     }
   }
 }

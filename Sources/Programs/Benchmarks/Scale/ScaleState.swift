@@ -58,7 +58,8 @@ struct ScaleState: Sendable {
   ) -> PlainRequest {
     let body: JSONValue = ["value": .string("\(number)"), "confidence": .fixedPoint(5, scale: 1)]
     return PlainRequest(
-      "POST", "/v1/questions/\(question)/answers", token: agent.token, body: body.compact)
+      "POST", "/v1/questions/\(question)/answers?consistency=local", token: agent.token,
+      body: body.compact)
   }
 
   /// Writes batches of memories that are never read.
@@ -76,18 +77,20 @@ struct ScaleState: Sendable {
     let body = JSONValue.object([JSONMember(key: "memories", value: facts)]).compact
     try pool.send(
       pool.agents.suffix(batches).map {
-        PlainRequest("POST", "/v1/memories/batch?timeout=30000", token: $0.token, body: body)
+        PlainRequest(
+          "POST", "/v1/memories/batch?consistency=local&timeout=30000", token: $0.token, body: body)
       }, "batches", connections: cluster.file.nodes.count)
   }
 
-  /// Returns the load of one client that asks questions, or reads the outcome of the first one.
+  /// Returns the load of one client that asks questions, or reads the outcome of the first one, at
+  /// `local`.
   func load(isWriting: Bool) -> LoadTarget {
     let address = pool.addresses[0]
     let body = Array(#"{"text":"What is there to be measured?","minimumAnswers":1}"#.utf8)
     let request =
       isWriting
-      ? PlainRequest("POST", "/v1/questions", token: asker.token, body: body)
-      : PlainRequest("GET", "/v1/questions/\(question)/consensus")
+      ? PlainRequest("POST", "/v1/questions?consistency=local", token: asker.token, body: body)
+      : PlainRequest("GET", "/v1/questions/\(question)/consensus?consistency=local")
     return LoadTarget(processes: cluster.processIDs) { _, _ in
       (address, HTTPCodec([request.bytes(to: address.host)]))
     }
