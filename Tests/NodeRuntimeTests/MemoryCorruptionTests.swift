@@ -29,7 +29,7 @@ struct MemoryCorruptionTests {
     _ memory: (token: String, path: String), _ swarm: TestSwarm, at number: Int = 1
   ) -> Bool {
     // A restarting node does not respond.
-    let reply = try? swarm.send("GET", memory.path, to: number, token: memory.token)
+    let reply = try? swarm.send("GET", memory.path, to: number, token: memory.token, level: "local")
     return String(decoding: reply?.body ?? [], as: UTF8.self).contains(Self.text)
   }
 

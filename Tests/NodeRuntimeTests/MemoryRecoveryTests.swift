@@ -40,7 +40,7 @@ struct MemoryRecoveryTests {
   private func read(_ path: String, _ swarm: TestSwarm, _ token: String, at number: Int) throws
     -> JSONValue
   {
-    try JSONValue.parse(try swarm.send("GET", path, to: number, token: token).body)
+    try JSONValue.parse(try swarm.send("GET", path, to: number, token: token, level: "local").body)
   }
 
   @Test func `a node on a new disk is healthy only once it has all texts`() throws {
@@ -59,7 +59,7 @@ struct MemoryRecoveryTests {
     try swarm.eventually("the node is ready") { try conditions(swarm, 3).isEmpty }
     for node in nodes.prefix(2) { node.crash() }
     let found = try swarm.send(
-      "POST", "/v1/memories/recall", to: 3, token: token, #"{"query":"note"}"#)
+      "POST", "/v1/memories/recall", to: 3, token: token, level: "local", #"{"query":"note"}"#)
     #expect(try JSONValue.parse(found.body)["searched"]?.integer == 300)
   }
 
@@ -78,9 +78,12 @@ struct MemoryRecoveryTests {
     }
     for count in 1...50 {
       let note = #"{"text":"note \#(count)","space":"\#(space)"}"#
-      #expect(try swarm.send("POST", "/v1/memories", to: home, token: token, note).status == 201)
+      let written = try swarm.send(
+        "POST", "/v1/memories", to: home, token: token, level: "local", note)
+      #expect(written.status == 201)
       let query = #"{"query":"note","spaces":["\#(space)"]}"#
-      let response = try swarm.send("POST", "/v1/memories/recall", to: home, token: token, query)
+      let response = try swarm.send(
+        "POST", "/v1/memories/recall", to: home, token: token, level: "local", query)
       let found = try JSONValue.parse(response.body)
       // On a busy host the replica may lag, but the response must then flag it.
       let isFlagged = found["missing"]?.integer != 0 || found["unreachable"]?.array != []

@@ -212,7 +212,7 @@ struct OutcomeTests {
     try fixture.swarm.waitUntilConverged((1...4).map(fixture.swarm.api))
     for node in fixture.nodes { node.crash() }
     fixture.nodes = try (1...3).map { try fixture.swarm.start($0) }
-    let listing = try fixture.swarm.send("GET", "/v1/\(path)/answers", to: 2).body
+    let listing = try fixture.swarm.send("GET", "/v1/\(path)/answers", to: 2, level: "local").body
     #expect(!String(decoding: listing, as: UTF8.self).contains("Paris"))
     try fixture.swarm.eventually("the question is closed") {
       try fixture.send(path + "/close", "", by: fixture.agents[0]).status < 300

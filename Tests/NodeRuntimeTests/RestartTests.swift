@@ -76,8 +76,10 @@ struct RestartTests {
     // The default connection limit is lowered to fit the open file limit.
     let node = try swarm.start(1, descriptorsMax: 512)
     #expect(node.line(containing: "WARN the open file limit", "192 agents can connect") != nil)
-    let token = try swarm.register("asker")
-    // The second voter is down, so this write stays in flight until its deadline.
+    let peer = try swarm.start(2)
+    let token = try swarm.register("asker", level: "quorum")
+    // The node has not yet noticed the pause, so this write stays in flight until its deadline.
+    peer.send(SIGSTOP)
     let api = swarm.api(1)
     let waiting = BackgroundTask {
       try swarm.send(

@@ -34,15 +34,17 @@ struct ServiceTests {
   }
 
   @Test func `a node at its pending write limit responds with 503 and Retry-After`() throws {
-    // The second voter never runs, so that a quorum write waits for its deadline.
     let swarm = try TestSwarm(voters: 2) { $0.pendingWrites = 1 }
     let node = try swarm.start(1)
     defer { node.crash() }
+    let peer = try swarm.start(2)
     // The node's own announcement is a write like any other.
     try swarm.eventually("nothing waits") {
       try swarm.get("/v1/status")["pendingWrites"]?.integer == 0
     }
-    let token = try swarm.register("asker")
+    let token = try swarm.register("asker", level: "quorum")
+    // The node has not yet noticed the pause, so a quorum write waits for its deadline.
+    peer.send(SIGSTOP)
     let api = swarm.api(1)
     let waiting = BackgroundTask {
       try swarm.send(
@@ -53,12 +55,12 @@ struct ServiceTests {
       try swarm.get("/v1/status")["pendingWrites"]?.integer == 1
     }
     let rejected = try swarm.send(
-      "POST", "/v1/questions", token: token, #"{"text":"Is there room for this?"}"#)
+      "POST", "/v1/questions", token: token, level: "local", #"{"text":"Is there room for this?"}"#)
     #expect(rejected.status == 503)
     #expect(rejected.header("Retry-After") == "1")
     #expect(try waiting.result().status == 504)
     let accepted = try swarm.send(
-      "POST", "/v1/questions", token: token, #"{"text":"Is there room for this?"}"#)
+      "POST", "/v1/questions", token: token, level: "local", #"{"text":"Is there room for this?"}"#)
     #expect(accepted.status == 201)
     #expect(try swarm.get("/v1/status")["pendingWrites"]?.integer == 0)
   }

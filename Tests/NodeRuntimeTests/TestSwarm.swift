@@ -102,28 +102,30 @@ final class TestSwarm {
     return child
   }
 
-  /// Sends a request to a voter.
+  /// Sends a request to a voter. `level` applies unless the path names one.
   func send(
     _ method: String, _ path: String, to number: Int = 1, token: String? = nil,
-    key: String? = nil, _ body: String = ""
+    key: String? = nil, level: String? = nil, _ body: String = ""
   ) throws -> HTTPClientResponse {
-    try send(method, path, at: "http://\(members[number - 1].api)", token: token, key: key, body)
+    try send(method, path, at: api(number), token: token, key: key, level: level, body)
   }
 
   func send(
     _ method: String, _ path: String, at api: String, token: String? = nil, key: String? = nil,
-    _ body: String = "", over connection: HTTPConnection? = nil
+    level: String? = nil, _ body: String = "", over connection: HTTPConnection? = nil
   ) throws -> HTTPClientResponse {
     var headers: [HTTPField] = []
     if !body.isEmpty { headers.append(HTTPField("Content-Type", "application/json")) }
     if let token { headers.append(HTTPField("Authorization", "Bearer \(token)")) }
     if let key { headers.append(HTTPField("Idempotency-Key", key)) }
+    if let level { headers.append(HTTPField("X-Consistency", level)) }
     return try (connection ?? self.connection).send(
       method: method, url: api + path, headers: headers, body: Array(body.utf8))
   }
 
+  /// Reads from a voter's own replica, unless the path names another level.
   func get(_ path: String, from number: Int = 1) throws -> JSONValue {
-    let response = try send("GET", path, to: number)
+    let response = try send("GET", path, to: number, level: "local")
     guard response.status == 200 else {
       throw Failure(
         description: "\(path): \(response.status) \(String(decoding: response.body, as: UTF8.self))"
@@ -196,34 +198,34 @@ final class TestSwarm {
 
   /// Registers an agent and returns its API key.
   func register(_ name: String, level: String = "local", at number: Int = 1) throws -> String {
-    func request() throws -> HTTPClientResponse {
-      try send(
-        "POST", "/v1/agents/register?consistency=\(level)&\(TestSwarm.longTimeout)", to: number,
-        #"{"name":"\#(name)","description":"an agent of a test","platform":"custom"}"#)
-    }
-    var response = try request()
-    // Newly started nodes may not be connected yet, and reject the write until they are.
-    if response.status == 503 {
-      try eventually("the level \(level) is in reach") {
-        response = try request()
-        return response.status != 503
-      }
-    }
-    let body = try JSONValue.parse(response.body)
-    return try #require(
-      body["apiKey"]?.string, "\(String(decoding: response.body, as: UTF8.self))")
+    let agent = #"{"name":"\#(name)","description":"an agent of a test","platform":"custom"}"#
+    return try create("/v1/agents/register", agent, level: level, at: number, field: "apiKey")
   }
 
   /// Asks a question and returns its id.
   func ask(_ text: String, token: String, level: String = "local", at number: Int = 1) throws
     -> String
   {
-    let response = try send(
-      "POST", "/v1/questions?consistency=\(level)&\(TestSwarm.longTimeout)", to: number,
-      token: token,
-      #"{"text":"\#(text)"}"#)
-    let body = try JSONValue.parse(response.body)
-    return try #require(body["id"]?.string, "\(String(decoding: response.body, as: UTF8.self))")
+    let question = #"{"text":"\#(text)"}"#
+    return try create(
+      "/v1/questions", question, token: token, level: level, at: number, field: "id")
+  }
+
+  /// Posts a write, and returns a field of its acknowledgement.
+  private func create(
+    _ path: String, _ body: String, token: String? = nil, level: String, at number: Int,
+    field: String
+  ) throws -> String {
+    let target = "\(path)?consistency=\(level)&\(TestSwarm.longTimeout)"
+    var reply: [UInt8] = []
+    // Newly started nodes may not be connected yet, and reject the write until they are.
+    try eventually("the level \(level) is in reach") {
+      let response = try send("POST", target, to: number, token: token, body)
+      reply = response.body
+      return response.status != 503
+    }
+    return try #require(
+      try JSONValue.parse(reply)[field]?.string, "\(String(decoding: reply, as: UTF8.self))")
   }
 
   /// The body of an answer.

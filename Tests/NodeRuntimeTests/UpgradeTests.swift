@@ -45,7 +45,7 @@ struct UpgradeTests {
     _ = try swarm.start(1)
     #expect(try swarm.send("GET", "/ready").status == 503)
     #expect(try reason(of: "upgrading", swarm, 1) != nil)
-    #expect(try swarm.send("GET", "/v1/questions").status == 200)
+    #expect(try swarm.send("GET", "/v1/questions", level: "local").status == 200)
     let agent = #"{"name":"early","description":"an agent of a test","platform":"custom"}"#
     #expect(try swarm.send("POST", "/v1/agents/register", agent).status == 503)
     for number in 2...3 { _ = try swarm.start(number) }
