@@ -102,7 +102,7 @@ package struct FullScenarioGenerator {
     if losesOnlyRaftLog {
       lines.append("swarms 2")
     } else {
-      lines.append(commands(isLight: isLight))
+      lines += ["defaults", commands(isLight: isLight)]
       lines += pickFeatures(isLight: isLight)
     }
     return lines + ["expect converged within 1m", "expect progress", "expect healthy"]

@@ -26,6 +26,12 @@ extension Scenario {
     case encrypted, backups, panels, queue, everything
   }
 
+  /// The requests for which the agents of `defaults` choose `local` after all. Their checks stay
+  /// the same, and so show what that choice gives up.
+  package enum DefaultsException: String, Sendable {
+    case writes, reads
+  }
+
   /// The settings of a whole-node simulation.
   package struct Full: Sendable {
     package var features: [Feature] = []
@@ -35,6 +41,7 @@ extension Scenario {
     package var procedures: [String] = []
     /// The most serial syncs of a lone write at `local`, `quorum` and `final`; empty if unchecked.
     package var syncsMax: [UInt64] = []
+    package var defaultsException: DefaultsException?
   }
 
   /// The nodes that lie at some time, ascending.
@@ -45,6 +52,9 @@ extension Scenario {
 
   /// Whether the founders host a signed swarm with honest agents.
   package var hasSignedSwarm: Bool { statements.contains("signed") || !liars.isEmpty }
+
+  /// Whether there are agents that name no consistency level and send no consistency token.
+  package var usesDefaults: Bool { statements.contains("defaults") }
 
   /// The statements that only the whole-node simulator runs.
   package var simulatedStatements: [String] {
@@ -59,6 +69,7 @@ extension Scenario {
       ("lie", !liars.isEmpty), ("signed", statements.contains("signed")),
       ("stop", steps.contains { $0.fault.kind == .stop }), ("join", !joiners.isEmpty),
       ("expect progress", expectsProgress), ("expect healthy", expectsHealth),
+      ("defaults", usesDefaults),
     ]
     return simulatedStatements + uses.compactMap { name, isUsed in isUsed ? name : nil }
   }
@@ -70,6 +81,10 @@ extension Scenario {
     switch word {
     case "seed": full.seed = try reader.number("the seed", 0...UInt64.max)
     case "signed": break
+    case "defaults":
+      guard reader.accept("except") else { break }
+      full.defaultsException = DefaultsException(rawValue: String(try reader.next("the requests")))
+      if full.defaultsException == nil { throw reader.error("expected 'writes' or 'reads'") }
     case "procedure": full.procedures.append(String(try reader.next("the procedure")))
     default:
       guard let feature = Feature(rawValue: String(word)) else { return false }

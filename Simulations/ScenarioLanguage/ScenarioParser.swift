@@ -94,9 +94,9 @@ extension Scenario {
     }
     return reader.error(
       "unknown statement '\(word)'; use nodes, region, swarms, duration, network, distance, "
-        + "clients, commands, probes, followers, clock, disk, relays, late, finality, questions, "
-        + "rules, outdated, protocol, memories, history, retention, moving, signed, encrypted, "
-        + "backups, panels, queue, everything, procedure, seed, from, chaos, expect, or "
+        + "clients, defaults, commands, probes, followers, clock, disk, relays, late, finality, "
+        + "questions, rules, outdated, protocol, memories, history, retention, moving, signed, "
+        + "encrypted, backups, panels, queue, everything, procedure, seed, from, chaos, expect, or "
         + "'at TIME FAULT'")
   }
 

@@ -73,6 +73,27 @@ class Quick(Case):
             with self.subTest(file.name):
                 self.passing(file)
 
+    def defaults(self, statement):
+        """Returns the failures of a run in which a node is cut off, and then loses its disk."""
+        lines = ["protocol current", "nodes 3", "duration 15s", "network delay 20ms", "distance 1 3 150ms",
+                 "clients 0", "probes every 2s", statement, "at 2s isolate 3 for 11500ms", "at 13s wipe 3 for 1s"]
+        (self.directory / "defaults.txt").write_text("\n".join(lines))
+        return "\n".join(self.simulate("defaults.txt", "--no-shrink")[0]["failures"])
+
+    def test_default_options_outlast_a_lost_disk(self):
+        self.assertEqual(self.defaults("defaults"), "")
+
+    def test_local_writes_fail_the_check_of_default_writes(self):
+        self.assertRegex(self.defaults("defaults except writes"), "default writes are kept.*has lost an acknowledged")
+
+    def test_local_reads_fail_only_the_check_of_default_reads(self):
+        self.assertRegex(self.defaults("defaults except reads"), r"\A.*default reads are fresh.*missed a write.*\Z")
+
+    def test_a_minority_refuses_by_default_and_works_at_local(self):
+        [run] = self.simulate("default-partition", "--no-shrink")
+        self.assertEqual(run["failures"], [])
+        self.assertIn("a minority refuses at once, and names local", json.dumps(run))
+
     def test_a_failure_is_shrunk_to_a_file_that_replays(self):
         needed = ["nodes 1", "duration 4s", "expect local within 1s", "at 1s hung disk 1 for 2s"]
         (self.directory / "stall.txt").write_text("\n".join([*needed, "encrypted", "at 3.5s power loss 1 for 10ms"]))

@@ -32,7 +32,7 @@ package struct DrillReport {
   package init(to endpoint: String, token: String?) throws {
     let agent = AgentRegistration("drills", "keeps the verdicts of drills")
     if token == nil {
-      _ = try APIClient(endpoints: [endpoint]).register(agent, level: "local")
+      _ = try APIClient(endpoints: [endpoint]).register(agent)
     }
     let token = token ?? agent.token
     _ = try APIClient(endpoints: [endpoint], token: token)

@@ -172,8 +172,8 @@ struct KillDrill: Drill {
     try cluster.start(Array(1...nodes))
     try cluster.waitUntilReady(Array(1...nodes), withQuorum: true)
     try cluster.settle()
-    let paths = questions.flatMap {
-      ["/v1/questions/\($0)", "/v1/questions/\($0)?consistency=final"]
+    let paths = questions.flatMap { id in
+      ["local", "final"].map { "/v1/questions/\(id)?consistency=\($0)" }
     }
     // The clients retry transient errors, so any error is a miss.
     return clients.reduce(0) { sum, client in sum + paths.count { (try? client.get($0)) == nil } }

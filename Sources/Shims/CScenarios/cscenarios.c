@@ -49,6 +49,9 @@ static const cscenarios_text scenarios[] = {
     {"damaged-log", TEXT{
 #embed "scenarios/damaged-log.txt" suffix(, 0)
     }},
+    {"default-partition", TEXT{
+#embed "scenarios/default-partition.txt" suffix(, 0)
+    }},
     {"edges", TEXT{
 #embed "scenarios/edges.txt" suffix(, 0)
     }},

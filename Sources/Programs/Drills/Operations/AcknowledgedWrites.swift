@@ -80,7 +80,7 @@ struct AcknowledgedWrites: Sendable {
         let token = expectation.token ?? member.operatorToken
         let client =
           reader.flatMap { $0.token == token ? $0.client : nil }
-          ?? APIClient(endpoints: [member.endpoint], token: token)
+          ?? APIClient(endpoints: [member.endpoint], token: token).workingLocally()
         reader = (token, client)
         guard let violation = expectation.violation(client) else { return false }
         violations.append(violation)

@@ -109,7 +109,7 @@ struct SwarmWrites: Sendable {
 
   /// Reads everything back, through the nodes round-robin.
   func verify() throws {
-    let clients = swarm.endpoints.indices.map(swarm.client)
+    let clients = swarm.endpoints.indices.map { swarm.client(at: $0).workingLocally() }
     for (index, (path, text)) in expectedReads.value.enumerated() {
       do {
         guard try clients[index % clients.count].text(path).contains(text) else {
@@ -123,7 +123,7 @@ struct SwarmWrites: Sendable {
 
   /// Throws unless each settled question has been replaced with its tombstone.
   func verifyExpiry() throws {
-    let clients = swarm.endpoints.indices.map(swarm.client)
+    let clients = swarm.endpoints.indices.map { swarm.client(at: $0).workingLocally() }
     for (index, id) in expiringIDs.value.enumerated() {
       do {
         _ = try clients[index % clients.count].get("/v1/questions/\(id)")

@@ -47,11 +47,12 @@ struct WriteSession {
     return DrillAgent(id: try create("/v1/agents/register", agent.body), token: agent.token)
   }
 
-  /// Returns a client of the node, for requests without a consistency level.
+  /// Returns a client of the node, for requests that stay there unless they name a level.
   func client(_ token: String? = nil) -> APIClient {
     APIClient(
       endpoints: [member.endpoint], token: token ?? fixture.writer.token,
-      retryPolicy: retryPolicy, abortsInFlight: true, isCancelled: isCancelled)
+      retryPolicy: retryPolicy, abortsInFlight: true, isCancelled: isCancelled
+    ).workingLocally()
   }
 
   /// Records that from now on a read must succeed, with a body that passes the test.

@@ -208,7 +208,8 @@ struct RestoreDrill: Drill {
   /// Returns the total number of answers that a node lists.
   private static func answerCount(at endpoint: String) throws -> Int64 {
     var count: Int64 = 0
-    try APIClient(endpoints: [endpoint]).forEachPage(of: "questions", at: "/v1/questions") { page in
+    let client = APIClient(endpoints: [endpoint]).workingLocally()
+    try client.forEachPage(of: "questions", at: "/v1/questions") { page in
       count += page.reduce(0) { $0 + ($1["answers"]?.integer ?? 0) }
       return true
     }

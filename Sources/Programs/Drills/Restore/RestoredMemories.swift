@@ -63,7 +63,7 @@ struct RestoredMemories {
   /// Returns a node's faults: memories that it cannot read or recall, and erased ones that it
   /// returns.
   func faults(at endpoint: String) throws -> [String] {
-    let client = client([endpoint])
+    let client = client([endpoint]).workingLocally()
     var faults: [String] = []
     for (space, expected) in spaces.sorted(by: { $0.key < $1.key }) {
       var actual: [String: String] = [:]
@@ -85,7 +85,7 @@ struct RestoredMemories {
       }
     }
     // The retrying client would retry on 404.
-    let plainClient = APIClient(endpoints: [endpoint], token: token)
+    let plainClient = APIClient(endpoints: [endpoint], token: token).workingLocally()
     for memory in erasedIDs {
       do {
         _ = try plainClient.get("/v1/memories/\(memory)")

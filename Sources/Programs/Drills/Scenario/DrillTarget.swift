@@ -34,11 +34,12 @@ struct DrillTarget: Sendable {
       authorityFile: authorityFile)
   }
 
-  /// Returns a client of the swarm on one node. The token defaults to the admin token.
+  /// Returns a client of one node's replica of the swarm. The token defaults to the admin token.
   func client(_ node: Int, _ policy: RetryPolicy, token: String? = nil) -> APIClient {
     APIClient(
       endpoints: [endpoints[node]], token: token ?? adminToken, retryPolicy: policy,
-      authorityFile: authorityFile)
+      authorityFile: authorityFile
+    ).workingLocally()
   }
 }
 

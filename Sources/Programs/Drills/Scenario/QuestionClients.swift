@@ -254,18 +254,21 @@ final class QuestionClients: Sendable {
     let path = "/v1/questions/\(id)/consensus?waitMilliseconds=\(waitMilliseconds)"
     // A node that is down or lacks the question shows no outcome.
     guard let reply = try? reader.get(path) else { return .unavailable }
-    let outcome =
-      reply["phase"] == "CONSENSUS" ? reply["winner"]?.string ?? "" : QuestionRecord.noWinner
-    guard reply["settled"] == .bool(true) else {
-      let hasEnded = reply["phase"] == "CONSENSUS" || reply["phase"] == "CLOSED"
-      guard waitMilliseconds == 0, hasEnded else { return .unsettled }
+    let view = DefaultsHistory.View(of: id, .rest, in: reply)
+    if view.isPremature { recordViolation("question \(id) looked final before it was settled") }
+    guard view.isSettled else {
+      // Hidden answers have no leader until they are revealed.
+      let isHidden = clients.scenario.questions?.answers == .hidden
+      guard waitMilliseconds == 0, !isHidden else { return .unsettled }
+      let leader = reply["winner"]?.string ?? QuestionRecord.noWinner
       questions.update {
-        if !$0[index].record.tentativeOutcomes.contains(outcome) {
-          $0[index].record.tentativeOutcomes.append(outcome)
+        if !$0[index].record.tentativeOutcomes.contains(leader) {
+          $0[index].record.tentativeOutcomes.append(leader)
         }
       }
       return .unsettled
     }
+    let outcome = view.answer ?? QuestionRecord.noWinner
     let settlement = questions.update {
       let settlement =
         $0[index].record.settlement ?? (outcome: outcome, at: SystemClock.nanoseconds)

@@ -29,6 +29,8 @@ final class ScenarioAgent {
       retryPolicy: .standard(milliseconds: Self.callMilliseconds), positions: NullPositionStore(),
       authorityFile: clients.target.authorityFile, isCancelled: { threads.isCancelled }
     ).followingFailoverRule(prefersQuorum: prefersQuorum)
+    // Only at `local` can it read on the side that it stays on.
+    if !prefersQuorum { client.consistency = "local" }
     client.onAttempt = { [weak self] in self?.recordAttempt(at: $0, $1) }
     client.onFailover = { [log] failover in
       if case .moved = failover { log.update { $0.failoverCount += 1 } }

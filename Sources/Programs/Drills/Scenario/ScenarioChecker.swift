@@ -15,6 +15,7 @@ struct ScenarioChecker {
   let monitor: DrillMonitor
   let context: DrillContext
   let questions: QuestionClients
+  let defaults: DefaultsLoad?
   let features: FeatureLoad?
   let lies: LieChecker?
   let probes: AvailabilityProbes
@@ -35,10 +36,12 @@ struct ScenarioChecker {
     try questions.finish(
       at: members, lastDataLoss: injector.dataLosses.values.max() ?? 0, context.signals)
     verdict.expectations += try clients.expectations(at: members, dataLosses: injector.dataLosses)
-    if scenario.expectsProgress {
-      verdict.expectations += clients.failoverExpectations(
-        in: injector.phases, until: end, roles: roles)
-    }
+    let splits = NetworkSplit.all(
+      in: injector.phases, until: end, nodeCount: injector.ids.count,
+      attempts: clients.log.value.attempts,
+      doRolesChange: { roles.roles(from: $0.lowerBound, to: $0.upperBound).count > 1 })
+    if scenario.expectsProgress { verdict.expectations += clients.failoverExpectations(in: splits) }
+    verdict.expectations += try checkDefaults(during: splits).map(\.expectation)
     var log = clients.log.value
     // Read every key through every node, so that a lost acknowledged write appears in the history.
     log.history = FinalReader(log.history).read(members, of: injector.target)
@@ -145,6 +148,14 @@ struct ScenarioChecker {
 
   // MARK: Expectations
 
+  private func checkDefaults(during splits: [NetworkSplit]) throws -> [DefaultsCheck] {
+    guard let history = try defaults?.finish(at: members, context.signals) else { return [] }
+    var checks: [DefaultsCheck] = [.durability(history), .freshness(history), .finality(history)]
+    if mustTimelyAnswersCount { checks.append(.timeliness(history)) }
+    if let refusals = DefaultsCheck.refusals(history, during: splits) { checks.append(refusals) }
+    return checks
+  }
+
   private func checkFigures(_ verdict: inout ControlVerdict) throws {
     let sample = Array(questions.settledIDs.prefix(FigureAudit.sampleMax))
     guard !sample.isEmpty else { return }
@@ -203,16 +214,18 @@ struct ScenarioChecker {
     if let commands = scenario.commandExpectation(of: levels, phases: verdict.phases) {
       verdict.expectations.append(commands)
     }
-    guard report.timely > 0, doQuorumsIntersect, areClocksClose,
-      context.kernel == nil || injector.dataLosses.isEmpty
-    else {
-      return
-    }
+    guard report.timely > 0, mustTimelyAnswersCount else { return }
     verdict.expectations.append(
       .init(
         "answers acknowledged at quorum before the deadline count",
         actual: "\(report.timely - report.timelyRefused) of \(report.timely)",
         isMet: report.timelyRefused == 0))
+  }
+
+  /// Whether the run meets the conditions of the guarantee for answers before their deadline.
+  private var mustTimelyAnswersCount: Bool {
+    let hasSimulatedLoss = context.kernel != nil && !injector.dataLosses.isEmpty
+    return doQuorumsIntersect && areClocksClose && !hasSimulatedLoss
   }
 
   /// Whether the clocks stay within the 250 ms of each other that deadlines assume.

@@ -23,14 +23,9 @@ extension ScenarioClients {
 
   /// Checks that the failover rule has taken the agents out of every minority, for `expect
   /// progress`. Retries alone would not, since a node that is cut off still accepts `local` writes
-  /// and keeps its streams open. The last phase ends at `end`.
-  func failoverExpectations(
-    in phases: [FaultPhase], until end: UInt64, roles: RoleMonitor
-  ) -> [ControlVerdict.Expectation] {
+  /// and keeps its streams open.
+  func failoverExpectations(in splits: [NetworkSplit]) -> [ControlVerdict.Expectation] {
     let log = log.value
-    let splits = NetworkSplit.all(
-      in: phases, until: end, nodeCount: target.ids.count, attempts: log.attempts,
-      doRolesChange: { roles.roles(from: $0.lowerBound, to: $0.upperBound).count > 1 })
     guard !splits.isEmpty else { return [] }
     var faults: [String] = []
     for split in splits {

@@ -105,6 +105,7 @@ final class ScenarioDrill {
         + (injector.remote == nil ? " in \(context.directory)" : ""))
     let clients = try ScenarioClients(scenario, injector.target, seed: seed)
     let questions = QuestionClients(clients)
+    let defaults = try DefaultsLoad(clients)
     let threads = ThreadGroup()
     let watchers = ThreadGroup()
     defer { for group in [threads, watchers] { group.stop() } }
@@ -126,6 +127,7 @@ final class ScenarioDrill {
     probes.start()
     features?.start(in: threads)
     clients.start(in: threads)
+    defaults?.start(in: threads)
     questions.start(at: start, load: threads, pollers: watchers)
     try schedule.run(from: start)
     threads.cancel()
@@ -138,7 +140,8 @@ final class ScenarioDrill {
     context.console.error("the clients have stopped; waiting for the nodes to converge")
     let checker = ScenarioChecker(
       scenario: scenario, injector: injector, monitor: monitor, context: context,
-      questions: questions, features: features, lies: lies, probes: probes, roles: roles)
+      questions: questions, defaults: defaults, features: features, lies: lies, probes: probes,
+      roles: roles)
     var verdict = ControlVerdict(scenario: scenario.name, command: command, seed: seed)
     verdict.skippedStatements = ScenarioPlan.skipped(of: scenario, isSimulated: hosts != nil)
     schedule.report(to: &verdict)

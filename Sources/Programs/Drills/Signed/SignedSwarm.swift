@@ -183,14 +183,14 @@ struct SignedSwarm: Sendable {
           == verdict
       else { throw WorkFailure("\(node) has changed \(verdict)") }
       if verdict.kind == .question, let id = QuestionID(verdict.subject) {
-        _ = try client(node).get("/v1/questions/\(id)")
+        _ = try client(node).workingLocally().get("/v1/questions/\(id)")
       }
     }
   }
 
   /// Throws unless the agents, questions and answers in a node's live tables were all signed.
   func checkAuthorship(at node: String) throws {
-    let reader = client(node)
+    let reader = client(node).workingLocally()
     let signed = signed.value
     @discardableResult
     func check(_ list: String, in path: String = "/v1", _ fields: (JSONValue) -> [JSONValue?])
