@@ -7,6 +7,7 @@ import JSONText
 import Operations
 import Primitives
 import Records
+import SwarmBackend
 import Testing
 
 /// The default level, the round before a read, and the choice of `local`.
@@ -41,13 +42,13 @@ struct ConsistencyTests {
   @Test func `every interface writes at quorum`() throws {
     http.post("/v1/questions", token: fixture.ada.token, question)
     #expect(node.calls.lastLevel == .quorum)
-    node.calls.lastLevel = nil
+    node.calls.lastLevel = .local
     try MCPClient(http: http, token: fixture.ada.token).call("ask", ["text": "What is it now?"])
     #expect(node.calls.lastLevel == .quorum)
-    node.calls.lastLevel = nil
+    node.calls.lastLevel = .local
     let mutation =
       #"{"query":"mutation { postQuestion(body: {text: \"What is it now?\"}) { id } }"}"#
-    http.post("/graphql", token: fixture.ada.token, mutation)
+    _ = http.graphQL(mutation, token: fixture.ada.token)
     #expect(node.calls.lastLevel == .quorum)
   }
 
@@ -100,7 +101,7 @@ struct ConsistencyTests {
     )
     lag(behind: [.register(registration)])
     let request = http.start(.post, "/v1/questions", token: token, body: Array(question.utf8))
-    node.pass(milliseconds: 300)
+    node.advance(milliseconds: 300)
     node.settle()
     #expect(request.reply?.status == 201)
   }
@@ -111,7 +112,7 @@ struct ConsistencyTests {
     let requests = ["", "?consistency=local"].map {
       http.start(.get, "/v1/agents/me\($0)", token: token)
     }
-    node.pass(milliseconds: 300)
+    node.advance(milliseconds: 300)
     node.settle()
     #expect(requests.map { $0.reply?.problem } == ["no-quorum", "unauthenticated"])
   }
@@ -130,6 +131,16 @@ struct ConsistencyTests {
       #expect(request.reply?.header("Retry-After") != nil)
     }
     node.settle()
+    #expect(node.log.count == written)
+  }
+
+  @Test func `a final write without a majority is refused for its lack of finality`() {
+    isolate()
+    node.host.servedLevels = .local
+    let written = node.log.count
+    let reply = http.post("/v1/questions?consistency=final", token: fixture.ada.token, question)
+    #expect(reply.problem == "no-finality")
+    #expect(reply.text.contains("consistency=local"))
     #expect(node.log.count == written)
   }
 
@@ -172,10 +183,10 @@ struct ConsistencyTests {
     ]
     #expect(try client.request("tools/call", call).text.contains("consistency=local"))
     let served = try client.request("tools/call", call, headers: [local.name: local.value])
-    #expect(served.result["content"] != nil && served.result["isError"] != true)
+    #expect(served.result["content"] != nil && served.result["isError"] != .bool(true))
     let query = #"{"query":"{ agent(id: \"\#(fixture.ada.id)\") { name } }"}"#
-    #expect(http.post("/graphql", query).text.contains("/problems/no-quorum"))
-    #expect(http.post("/graphql", query, headers: [local]).json["data"]?["agent"]?["name"] == "Ada")
+    #expect(http.graphQL(query).text.contains("/problems/no-quorum"))
+    #expect(http.graphQL(query, headers: [local]).json["data"]?["agent"]?["name"] == "Ada")
   }
 
   @Test func `a client's level weakens no read of the control plane, and makes no read final`() {
@@ -194,7 +205,7 @@ struct ConsistencyTests {
     node.settle()
     #expect(request.reply == nil)
     #expect(node.calls.awaitedLevels.last == .final)
-    node.pass(milliseconds: 1_001)
+    node.advance(milliseconds: 1_001)
     node.settle()
     #expect(request.reply?.status == 200)
   }

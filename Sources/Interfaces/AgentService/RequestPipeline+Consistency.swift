@@ -10,6 +10,9 @@ extension RequestPipeline {
   /// something that a field names.
   private static let doubtfulRefusals: Set<ProblemKind> = [.notFound, .forbidden, .invalid]
 
+  private static let noFinality = APIProblem(
+    .noFinality, APIProblem.noQuorum.detail, retryAfterSeconds: 1, causes: [.alone, .noQuorum])
+
   /// Admits a request for a swarm's data once this node can serve its level.
   func admitAtLevel(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)
     throws(APIProblem) -> Deferred<Output>
@@ -25,7 +28,9 @@ extension RequestPipeline {
     }
     // The validators need not be a majority of the voters.
     let needsOnlyValidators = level == .final && backend.servedLevels.contains(.final)
-    guard needsOnlyValidators || backend.hasQuorum else { throw .noQuorum }
+    guard needsOnlyValidators || backend.hasQuorum else {
+      throw level == .final ? Self.noFinality : .noQuorum
+    }
     // A second attempt would repeat the entry in the audit log.
     let isAudited = context.credentials.isOperator && backend.hasQuorum
     return isAudited

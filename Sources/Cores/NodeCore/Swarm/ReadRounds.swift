@@ -205,6 +205,7 @@ package struct ReadRounds: Sendable {
   /// other voter that responds (Q2).
   private func unanimousTime(at now: Instant) -> Instant {
     var time = majorityTime(countsSelf: true) { $0.coveredAsOf }
+    // order: the voters are sorted.
     for voter in voters {
       if let peer = peers[voter], peer.isSilent(at: now) { continue }
       time = min(time, coveredAsOf(voter))
