@@ -33,8 +33,9 @@ struct OneRuleSetTests {
       let reply = http.post(path + "/answers", token: agent.token, #"{"value":"\#(value)"}"#)
       #expect(reply.status == 201)
     }
-    http.node.wallMilliseconds += 3_600_001
-    http.node.settle()
+    http.finality.servesAllRows = true
+    http.node.wallMilliseconds += 1_000
+    http.node.advance(milliseconds: 1_000)
     #expect(http.get(path + "/consensus").json["phase"]?.string == example.phase)
   }
 
