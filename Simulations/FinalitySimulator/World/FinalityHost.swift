@@ -31,7 +31,7 @@ struct FinalityHost<Engine: FinalityEngine>: Sendable {
   var lastFinal: Instant
   var clockError: Int64 = 0
   var crashAfterSend: FinalitySetup.PlannedCrash?
-  var hasDiverged = false
+  var hasReportedDivergence = false
   var hasHalted = false
 
   var node: NodeID { NodeID(key: key.publicKey) }

@@ -98,7 +98,7 @@ extension FinalityWorld {
         for certificate in breach.certificates { observer.observe(certificate, isHonest: true) }
       }
     case .diverged(let height, _, _):
-      hosts[host].hasDiverged = true
+      hosts[host].hasReportedDivergence = true
       if hosts[host].isHonest && setup.divergentHosts.isEmpty {
         observer.report(.execution, "node \(host) diverges at height \(height)")
       }

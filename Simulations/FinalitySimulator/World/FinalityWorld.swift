@@ -173,7 +173,7 @@ package struct FinalityWorld<Engine: FinalityEngine>: Sendable {
       observer.report(
         .quiescence, "a message is sent while idle, at \(lastActivity.nanoseconds / 1_000_000) ms")
     }
-    for host in setup.divergentHosts where !hosts[host].hasDiverged {
+    for host in setup.divergentHosts where !hosts[host].hasReportedDivergence {
       observer.report(.divergenceIsFound, "node \(host) does not detect its diverged state")
     }
     return summary()

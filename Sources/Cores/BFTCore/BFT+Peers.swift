@@ -143,10 +143,10 @@ extension BFT {
       status.finalizedHeight < finalized.height
       || status.epoch == epoch && status.view < view
     // A peer with a different final block at this height must see this node's finalization.
-    let hasDiverged =
+    let hasOtherBlock =
       status.epoch == epoch && status.finalizedHeight == finalized.height
       && status.finalizedHash != finalized.hash
-    guard isBehind || hasDiverged else { return }
+    guard isBehind || hasOtherBlock else { return }
     if let last = peers[index].catchUpSentAt, now.instant < last + BFT.syncInterval { return }
     peers[index].catchUpSentAt = now.instant
     effects.sends.append((peer, .status(self.status)))
