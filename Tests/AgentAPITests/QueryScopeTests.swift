@@ -22,9 +22,8 @@ struct QueryScopeTests {
     return lists + [
       Query<QuestionRow>.question(question).statement,
       Query.questionsBeforeDeadline(at: 0, among: 9).statement,
-      Query<QuestionID>.questions(in: 0..<9).statement,
       Query.asks(since: HybridTime(raw: 0), after: nil, limit: 9).statement,
-      Query.categoryTotals(in: 0..<9, without: ExcludedRows()).statement,
+      Query.categoryTotals(in: 0..<9).statement,
     ]
   }
 
@@ -35,11 +34,11 @@ struct QueryScopeTests {
       Query.answers(by: agent, after: nil, through: nil, limit: 9).statement,
       Query.messages(on: question, after: nil, limit: 9).statement,
       Query.wording(of: AnswerKey(high: 0, low: 1), to: question).statement,
-      Query.timeline(of: question, without: ExcludedRows()).statement,
-      Query.answerTotals(of: question, without: ExcludedRows()).statement,
-      Query.answerTotals(in: 0..<9, without: ExcludedRows()).statement,
+      Query.timeline(of: question).statement,
+      Query.answerTotals(of: question).statement,
+      Query.answerTotals(in: 0..<9).statement,
       Query.lastActivity(of: agent).statement,
-      Query.correlatedQuestions(of: agent).statement,
+      Query.correlations(of: agent).statement,
     ] + Query.answerKeys(of: agent, to: question, upTo: 2).map(\.statement)
   }
 

@@ -30,8 +30,9 @@ struct ReadMatrixTests {
       let targets =
         path.contains("{agentId}")
         ? ReadScenario.agents.map { path.replacing("{agentId}", with: "\($0)") } : [path]
-      let hasLevels = read["parameters"]?.array?.contains { $0["name"] == "consistency" } ?? false
-      return hasLevels ? targets + targets.map { "\($0)?consistency=final" } : targets
+      let level = read["parameters"]?.array?.first { $0["name"] == "consistency" }
+      let hasFinal = level?["schema"]?["enum"]?.array?.contains("final") ?? false
+      return hasFinal ? targets + targets.map { "\($0)?consistency=final" } : targets
     }
   }()
 
@@ -135,7 +136,7 @@ struct ReadMatrixTests {
     #expect(phases == [.closed])
   }
 
-  @Test func `a retried answer counts, although the live tables have its refused copy`() {
+  @Test func `a retried answer counts, although its refused copy has the smaller stamp`() {
     let http = ReadScenario.retriedAnswer.build(.evicted)
     #expect(http.node.finalSummary.questions.refusals(of: ReadScenario.question).count == 1)
     let answers = http.get("\(Self.question)/answers").json["answers"]?.array ?? []
@@ -158,15 +159,12 @@ struct ReadMatrixTests {
 
   @Test(arguments: TestNode.Residency.allCases, [false, true])
   func `the accepted ask replaces its refused copy`(residency: TestNode.Residency, isSettled: Bool)
-    throws
   {
     let http = ReadScenario.buildRetriedAsk(residency, isSettled: isSettled)
     func unanswered() -> Int? {
       http.get("/v1/questions?phase=OPEN&unansweredBy=me", token: ReadScenario.token(of: 3))
         .json["questions"]?.array?.count
     }
-    #expect(unanswered() == (isSettled ? 0 : 1))
-    try http.node.reinstateAsks()
     #expect(unanswered() == (isSettled ? 0 : 1))
 
     let question = http.get(Self.question).json
@@ -183,7 +181,7 @@ struct ReadMatrixTests {
   }
 
   @Test(arguments: [false, true])
-  func `events and reads have the accepted deadline before the refused copy is replaced`(
+  func `events and reads have the accepted deadline`(
     isSettled: Bool
   ) throws {
     let http = ReadScenario.buildRetriedAsk(.resident, isSettled: isSettled)
@@ -196,19 +194,19 @@ struct ReadMatrixTests {
     #expect(http.get(Self.question).json["deadline"] == accepted)
   }
 
-  @Test func `an answer is on time by the accepted ask before that replaces its copy`() {
+  @Test func `an answer is on time by the accepted ask`() {
     let http = ReadScenario.buildRetriedAsk(.resident, isSettled: false)
     let reply = http.post(
       "\(Self.question)/answers", token: ReadScenario.token(of: 3), #"{"value":"no"}"#)
     #expect(reply.status == 201)
   }
 
-  @Test func `an agent that waits while an ask is replaced still gets new work`() throws {
+  @Test func `an agent that waits after an ask is replaced gets new work`() {
     let http = ReadScenario.buildRetriedAsk(.resident)
     let token = ReadScenario.token(of: 3)
     let wait = http.start(.get, "/v1/agents/me/work?waitMilliseconds=30000", token: token)
     http.node.settle()
-    try http.node.reinstateAsks()
+
     #expect(http.get("/v1/analytics").status == 200)
     http.node.settle()
     #expect(wait.reply == nil)

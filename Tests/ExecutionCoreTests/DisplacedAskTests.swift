@@ -26,22 +26,15 @@ struct DisplacedAskTests {
 
   /// Returns the live tables of a node that has applied all bundles, and then the ledger's page.
   private func replayed(_ history: History) throws -> LiveTables {
-    var tables = LiveTables()
-    var rows: [Row] = []
-    for bundle in history.blocks.flatMap(\.bundles) { tables.apply(bundle, into: &rows) }
-    let read = RowLookup.reader(of: history.stored.entries.map(\.value))
-    let page = try ExpiryPage(history.rows(of: DisplacedAsk.schema), nextHeight: 0) {
-      read(RowLookup($0, $1)).first
-    }
-    for _ in 0..<2 { try tables.expire(page, into: &rows, reading: NoRows()) }
-    return tables
+    var follower = try Follower(applying: history.blocks.flatMap(\.bundles))
+    for _ in 0..<2 { try follower.follow(history) }
+    return follower.tables
   }
 
   private func joined(_ history: History) throws -> LiveTables {
-    var restorer = StateRestorer(chain: History.chain, withLiveTables: true)
-    for entry in history.stored.entries { try restorer.add(entry.value) }
-    var rows: [Row] = []
-    return try restorer.finish(into: &rows).tables
+    var follower = try Follower(joining: history)
+    try follower.follow(history)
+    return follower.tables
   }
 
   @Test func `live tables end with the accepted ask, also after a snapshot or a restore`() throws {
@@ -58,7 +51,7 @@ struct DisplacedAskTests {
   @Test(arguments: [(false, 9), (true, 0)] as [(Bool, Int64)])
   func `a provisional page stores no progress`(isProvisional: Bool, stored: Int64) throws {
     var tables = try replayed(retried())
-    var page = try ExpiryPage([], nextHeight: 9) { _, _ in nil }
+    var page = try ExpiryPage([], nextHeight: 9)
     page.isProvisional = isProvisional
     var rows: [Row] = []
     try tables.expire(page, into: &rows, reading: NoRows())
@@ -75,22 +68,14 @@ struct DisplacedAskTests {
     #expect(tables.nextExpiryHeight == 0 && tables.rowsDigest == digest)
   }
 
-  @Test func `earlier protocol versions keep the smaller stamp`() throws {
+  @Test func `a copy that an earlier protocol version has refused is replaced too`() throws {
     let history = try retried(version: 8)
-    #expect(history.rows(of: DisplacedAsk.schema).isEmpty)
-    #expect(try joined(history).question(Make.question(1))?.deadlineMilliseconds == 5_000)
-  }
-
-  /// Returns the questions that a validator would propose.
-  private func unlisted(in history: History) throws -> [QuestionID] {
-    let read = RowLookup.reader(of: history.stored.entries.map(\.value))
-    return try history.rows(of: Ledger.refusedSchema).filter {
-      try Ledger.mayPredateDisplacedAsks($0, under: history.ledger.activeVersions)
-    }.compactMap { try Ledger.unlistedQuestion(of: $0) { read($0) } }
+    #expect(history.rows(of: Ledger.displacedAskSchema).isEmpty)
+    #expect(try joined(history).question(Make.question(1))?.deadlineMilliseconds == 7_000)
   }
 
   @Test(arguments: [false, true])
-  func `a copy that was refused before an upgrade is replaced on a proposal`(isUnloaded: Bool)
+  func `a copy that was refused before an upgrade is listed on a proposal`(isUnloaded: Bool)
     throws
   {
     var history = try retried(version: 8)
@@ -102,16 +87,13 @@ struct DisplacedAskTests {
     let approval = ProtocolVersionTests.approval(to: 9)
     _ = try history.run(history.block(at: 10_000, transactions: [approval]))
     _ = try history.run(history.block(at: 11_000, endsEpoch: true))
-    #expect(try unlisted(in: history) == [Make.question(1)])
-
     if isUnloaded {
       history.ledger.evictAnswers()
       history.ledger.unload(keeping: 0)
     }
     let unknown = SwarmOperation.retention(.reinstate(Make.question(3)))
     #expect(try history.run(at: 12_000, [proposal, unknown]) == [.accepted, .unknownQuestion])
-    #expect(try unlisted(in: history).isEmpty)
-    #expect(history.rows(of: DisplacedAsk.schema).count == 1)
+    #expect(history.rows(of: Ledger.displacedAskSchema).count == 1)
     let tables = try replayed(history)
     #expect(tables.question(Make.question(1))?.deadlineMilliseconds == 7_000)
     #expect(tables.score(Make.agent(2)) == Score(answersCounted: 1, resolvedAnswers: 1, correct: 1))
@@ -135,16 +117,16 @@ struct DisplacedAskTests {
 
   @Test func `a refused copy with a later stamp changes nothing`() throws {
     var history = try retried()
-    let listed = history.rows(of: DisplacedAsk.schema)
+    let listed = history.rows(of: Ledger.displacedAskSchema)
     let third = Make.ask(1, deadline: 12_000, form: Self.form)
     #expect(try history.run(at: 9_500, lane: 2, [third]) == [.exists])
-    #expect(history.rows(of: DisplacedAsk.schema) == listed)
+    #expect(history.rows(of: Ledger.displacedAskSchema) == listed)
   }
 
   @Test func `the list entry goes with its question`() throws {
     var history = try retried()
     _ = try history.run(at: 10_000, [.retention(.erase(Make.question(1)))])
     #expect(history.rows(of: LiveTables.tombstoneSchema).count == 1)
-    #expect(history.rows(of: DisplacedAsk.schema).isEmpty)
+    #expect(history.rows(of: Ledger.displacedAskSchema).isEmpty)
   }
 }

@@ -161,7 +161,7 @@ struct RetentionTests {
       let step = steps.remove(at: random.next(below: steps.count))
       if let bundle = step.bundle { tables.apply(bundle, into: &rows) }
       if let row = step.row {
-        let page = try ExpiryPage([row], nextHeight: 0) { _, _ in nil }
+        let page = try ExpiryPage([row], nextHeight: 0)
         try tables.expire(page, into: &rows, reading: NoRows())
       }
     }

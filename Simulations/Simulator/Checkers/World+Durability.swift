@@ -1,3 +1,4 @@
+internal import ExecutionCore
 internal import NodeCore
 internal import Operations
 internal import Primitives
@@ -166,8 +167,8 @@ extension World {
     // Tombstones are applied first here and last on the nodes.
     if let page { try? tables.expire(page, into: &rows, reading: SimulatedDisk()) }
     for entry in all { tables.apply(entry.bytes, at: entry.stamp, into: &rows) }
-    if let page, !page.asks.isEmpty {
-      try? tables.expire(page, into: &rows, reading: SimulatedDisk())
+    if page != nil, let rulings = try? first.chain?.rulings(from: 0, [], live: newest(of: rows)) {
+      try? tables.expire(rulings, into: &rows, reading: SimulatedDisk())
     }
     if scenario.purges, let chain = first.chain {
       // A failure causes a row mismatch.
@@ -178,6 +179,15 @@ extension World {
       report(
         .equalFrontiersAreEqual, first.index,
         "\(all.count) operations replayed in timestamp order produce different rows")
+    }
+  }
+
+  /// Returns the last row of each key of the replicated tables.
+  private func newest(of rows: [Row]) -> [Row] {
+    let replicated = rows.filter { Ledger.isLive($0.table) }
+    var keys: Set<Digest> = []
+    return replicated.reversed().filter {
+      keys.insert(Ledger.trieKey(of: $0)).inserted && !$0.isRemoval
     }
   }
 

@@ -122,9 +122,10 @@ extension World {
     let roots = RunLedger.Roots(
       lanes: LanesTree.root(ofLeaves: leaves(of: heads, at: node)), rows: rows)
     hash.update(Digest(words: UInt64(node.withSwarm { $0.tables.tombstoneCount } ?? 0), 0, 0, 0))
-    for stamp in keptAsks(at: node) {
-      hash.update(stamp.lane.digest)
-      hash.update(Digest(words: stamp.time.raw, 0, 0, 0))
+    hash.update(Digest(words: node.withSwarm { $0.tables.nextRulingHeight } ?? 0, 0, 0, 0))
+    // While a slot awaits a ruling, its row depends on when the last one came.
+    if node.withSwarm({ $0.tables.hasRivals && $0.tables.nextRulingHeight > 0 }) ?? false {
+      hash.update(rows)
     }
     // Purged requests leave no count. These rows are compared when the nodes have converged.
     if scenario.purges { hash.update(rows) }

@@ -38,7 +38,7 @@ extension World {
   ) -> (phase: QuestionPhase, winner: AnswerKey?)? {
     let summary = chain.ledger.summary
     guard let live = node.withSwarm({ $0.tables.question(question) }) ?? nil else { return nil }
-    var corrected = summary.questions.corrected(live) { _ in false }
+    var corrected = summary.questions.corrected(live)
     if let stamp = corrected.resolution?.stamp {
       let key: [ColumnValue] = [
         .bytes(stamp.lane.digest.bytes), .integer(Int64(bitPattern: stamp.number)),

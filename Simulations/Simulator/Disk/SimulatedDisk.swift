@@ -311,7 +311,9 @@ extension SimulatedDisk {
 
   /// Recovers as a node does: reads the log, loads the rows, and replays the bundles that they do
   /// not reflect. Throws if `LiveTables` rejects the rows; returns `nil` if a bundle is missing.
-  mutating func recover(evicting: Bool = false, purging: Bool = false) throws -> RecoveryResult? {
+  mutating func recover(evicting: Bool = false, purging: Bool = false, ruling: Bool = false) throws
+    -> RecoveryResult?
+  {
     precondition(queued.isEmpty && inFlight.isEmpty, "recovery of a disk that was not crashed")
     compactRows()
     var recovered = RecoveryResult()
@@ -326,6 +328,7 @@ extension SimulatedDisk {
     recovered.tables = try LiveTables(
       restoring: self, rowsHash: rowsHash, cachedMax: evicting ? 0 : nil)
     recovered.tables.followsPurges = purging
+    recovered.tables.followsLedger = ruling
     questions = evicting ? SimulatedQuestionStore(self) : nil
     if let questions { recovered.tables.attach(questions, cachedMax: 0) }
     var batch = StorageBatch(sequence: 1)

@@ -26,6 +26,8 @@ struct SimulatedChain {
   private var rowsByKey: [Digest: Row] = [:]
   /// The heights of tombstones and bases, by trie key.
   private var expiryHeights: [Digest: UInt64] = [:]
+  /// The heights of refused operations, by trie key.
+  private var refusalHeights: [Digest: UInt64] = [:]
 
   /// The handover certificate of each epoch.
   private var handovers = SortedMap<UInt64, Certificate>()
@@ -80,6 +82,7 @@ struct SimulatedChain {
     for row in rows {
       let schema = Ledger.schemas.first { $0.number == row.table }
       rowsByKey[row.trieKey(columnCount: schema?.keyColumnCount ?? 0)] = row
+      if row.table == Ledger.refusedSchema.number { refusalHeights[Ledger.trieKey(of: row)] = 0 }
       try restorer.add(row)
     }
     ledger = try restorer.finish()
@@ -119,6 +122,9 @@ struct SimulatedChain {
     for (edit, row) in zip(changes.edits, changes.rows) {
       rowsByKey[edit.key] = row.isRemoval ? nil : row
       if ExpiryPage.tables.contains(row.table) { expiryHeights[edit.key] = ledger.height }
+      if row.table == Ledger.refusedSchema.number {
+        refusalHeights[edit.key] = row.isRemoval ? nil : ledger.height
+      }
     }
   }
 
@@ -126,8 +132,25 @@ struct SimulatedChain {
   func expiry(from height: UInt64) throws -> ExpiryPage {
     try ExpiryPage(
       expiryHeights.filter { $0.value >= height }.keys.sorted().compactMap { rowsByKey[$0] },
-      nextHeight: ledger.height + 1
-    ) { row(of: $0, key: [.bytes($1.bytes)]) }
+      nextHeight: ledger.height + 1)
+  }
+
+  /// Returns the rulings on some rivals and on the refusals at or above a height. `live` has the
+  /// newest live rows.
+  func rulings(from height: UInt64, _ rivals: [Rival], live: [Row]) throws -> ExpiryPage {
+    let refusals = refusalHeights.filter { $0.value >= height }.keys.sorted()
+    let readLive = RowLookup.reader(of: live)
+    let reader = RulingReader(
+      ledger: RowLookup.reader(of: rows), live: { readLive(RowLookup($1, keyOf: $0)).first })
+    return try reader.page(
+      refusals: refusals.compactMap { rowsByKey[$0] }, rivals: rivals, nextHeight: ledger.height + 1
+    )
+  }
+
+  /// Whether a block at or above a height has refused an operation.
+  func hasRefusals(from height: UInt64) -> Bool {
+    // order: only existence is tested.
+    refusalHeights.contains { $0.value >= height }
   }
 
   /// Loads the stored rows that a block needs into a ledger.
@@ -170,6 +193,7 @@ struct SimulatedChain {
     ledger = snapshot.ledger
     rowsByKey = snapshot.rowsByKey
     expiryHeights = snapshot.expiryHeights
+    refusalHeights = snapshot.refusalHeights
     blocks = snapshot.blocks
     stored = snapshot.stored
     handovers = snapshot.handovers

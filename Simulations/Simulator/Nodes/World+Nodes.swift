@@ -20,7 +20,8 @@ extension World {
       // Nodes that evict questions must agree with those that do not.
       guard
         let recovered = try nodes[index].disk.recover(
-          evicting: index % 4 < 2, purging: scenario.purges)
+          evicting: index % 4 < 2, purging: scenario.purges,
+          ruling: scenario.retentionSeconds != nil)
       else {
         report(.recoveryIsExact, index, "the stored rows lack a bundle that was pruned")
         return

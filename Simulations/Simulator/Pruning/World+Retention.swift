@@ -16,12 +16,23 @@ extension World {
     QuestionID(high: 0xe792 + number, low: number)
   }
 
-  /// Returns the stamps of the asks that a node keeps. They depend on the pages that it has
-  /// applied, since every node asks each question.
-  func keptAsks(at node: SimulatedNode) -> [OperationStamp] {
-    guard scenario.retentionSeconds != nil, let tables = node.withSwarm(\.tables) else { return [] }
-    let questionCount = scenario.duration.nanoseconds / 400_000_000
-    return (0...questionCount).compactMap { tables.question(World.retentionQuestion($0))?.stamp }
+  /// Returns the rivals that are due at a node whose live tables lack rulings; else `nil`.
+  private func rulingLag(of node: SimulatedNode) -> (height: UInt64, rivals: [Rival])? {
+    guard let chain = node.chain, let tables = node.withSwarm(\.tables) else { return nil }
+    let rivals = tables.dueRivals(below: chain.cut, chain.ledger.summary.questions, limit: .max)
+    let height = tables.nextRulingHeight
+    return chain.hasRefusals(from: height) || !rivals.isEmpty ? (height, rivals) : nil
+  }
+
+  private func applyRulings(at node: SimulatedNode, _ chain: SimulatedChain) {
+    guard let (height, rivals) = rulingLag(of: node) else { return }
+    let live = [LiveTables.questionSchema, LiveTables.answerSchema, LiveTables.debateSchema]
+      .flatMap { node.disk.newestRows(of: $0) }
+    do {
+      enqueue(.expired(try chain.rulings(from: height, rivals, live: live)), to: node.index)
+    } catch {
+      report(.coreInvariants, node.index, "a ruling cannot be made: \(error)")
+    }
   }
 
   func runRetention(_ round: UInt64) {
@@ -35,6 +46,8 @@ extension World {
           report(.coreInvariants, node.index, "a tombstone is invalid: \(error)")
         }
         probes[.questionsExpired] += 1
+      } else if canApplyPage {
+        applyRulings(at: node, chain)
       }
       var operations = now < .origin + scenario.duration ? load(round, at: node, time) : []
       if Int(round) % nodes.count == node.index {
@@ -117,6 +130,7 @@ extension World {
         return (node.index, "\(question) has not expired")
       }
       if expiryLag(of: node) != nil { return (node.index, "its live tables lack tombstones") }
+      if rulingLag(of: node) != nil { return (node.index, "its live tables lack rulings") }
       if scenario.purges, let text = findPurgeDifference(at: node, chain) {
         return (node.index, text)
       }

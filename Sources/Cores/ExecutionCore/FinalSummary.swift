@@ -18,10 +18,10 @@ package struct FinalSummary: Sendable {
   private var delegates = [[AgentID]](repeating: [], count: QuestionCategory.allCases.count)
   /// The panels and their open consultations.
   package private(set) var panels = PanelDirectory()
-  /// The agents' histories, and the track records that replace live ones.
-  package internal(set) var records = FinalRecords()
-  /// The questions with refused operations.
-  package internal(set) var refusals = RefusalLog()
+  /// The agents' histories.
+  package internal(set) var records = AgentHistories()
+  /// The last block since the ledger was opened that refused an operation on a question; else 0.
+  package internal(set) var lastRefusalHeight: UInt64 = 0
   /// The state of retention.
   package internal(set) var retention = Retention()
   package internal(set) var erasures = Erasures()

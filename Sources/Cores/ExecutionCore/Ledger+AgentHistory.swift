@@ -34,8 +34,8 @@ extension Ledger {
     updateHistory(of: agent) { $0.activeMilliseconds = now }
   }
 
-  /// Marks the agents whose live track records may count a refused operation.
-  mutating func recordDivergence(by operation: SwarmOperation, at stamp: OperationStamp) {
+  /// Counts a refused answer for its agent, and a rival ground truth for all.
+  mutating func countRefusal(of operation: SwarmOperation, at stamp: OperationStamp) {
     switch operation {
     case .answer, .commit, .reveal:
       guard let agent = operation.author, accountIndexes[agent] != nil else { return }
@@ -47,28 +47,16 @@ extension Ledger {
       {
         return
       }
-      countRefusal(against: agent)
+      updateHistory(of: agent) { $0.refused += 1 }
     case .resolve(let resolution):
-      // The live tables grade by it if its stamp is the smaller one, and by any correction.
       let isRival =
         authorize(resolution.resolver, .resolve) == .accepted
         && question(resolution.question)?.phase == .verified
       guard isRival || resolution.correction != nil else { return }
-      countRefusal(against: FinalRecords.everyone)
+      updateHistory(of: AgentHistories.everyone) { $0.refused += 1 }
     // open set: no other operation is graded.
     default: break
     }
-  }
-
-  private mutating func countRefusal(against agent: AgentID) {
-    summary.records.markDiverged(agent)
-    updateHistory(of: agent) { $0.refused += 1 }
-  }
-
-  mutating func publishRecords() {
-    guard summary.records.hasDiverged else { return }
-    summary.records.ledger = tables.trackRecords
-    summary.markChanged()
   }
 
   mutating func updateHistory(of agent: AgentID, _ change: (inout AgentHistory) -> Void) {

@@ -14,7 +14,7 @@ struct ExpiryPlan {
   var awaitedWatermark: UInt64?
   /// The questions that the block references and that have expired by the time its operations run.
   var expired: Set<QuestionID> = []
-  /// The questions that the block asks, and that earlier blocks have listed as `DisplacedAsk`s.
+  /// The questions that the block asks, and that earlier blocks have listed as displaced.
   var displaced: Set<QuestionID> = []
   /// The new tombstones of memories and consultations.
   var tombstones: [Row] = []
@@ -146,9 +146,6 @@ extension Ledger {
       // Only an erased question can still have a reward.
       _ = release(tombstone.question, forfeitsWrong: false)
       drop(tombstone.question)
-      if summary.refusals.isUnindexed(tombstone.question) {
-        summary.refusals.recordRemoval(of: tombstone.question)
-      }
       // A refused question was never loaded, yet later blocks must find its tombstone.
       summary.update { $0.hasUnloaded = true }
     }
@@ -166,10 +163,6 @@ extension Ledger {
   @discardableResult mutating func remove(_ row: Row) -> Row {
     if row.table == Ledger.refusalIndexSchema.number {
       put(Row(removing: [row[1], row[2], row[3]], from: Ledger.refusedSchema))
-      if case .bytes(let key) = row[0], let question = QuestionID(key) {
-        summary.refusals.recordRemoval(of: question)
-      }
-      summary.markChanged()
     }
     let removal = Row(removing: row, keyColumnCount: Ledger.keyColumnCount(of: row.table))
     put(removal)

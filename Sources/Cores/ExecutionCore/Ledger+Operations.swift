@@ -41,7 +41,7 @@ extension Ledger {
       }
       refuse(prepared.bytes, at: stamp, code)
       recordRefusal(of: operation, at: stamp, code)
-      recordDivergence(by: operation, at: stamp)
+      countRefusal(of: operation, at: stamp)
       if case .ask(let posting) = operation { recordDisplacement(of: posting.question, by: stamp) }
       return code
     }

@@ -151,7 +151,6 @@ extension Ledger {
       summary.update { $0.recordAsk(of: asked) }
     }
     publishAwaitedVotes(of: index)
-    if state.lifecycle.isOver { summary.refusals.recordEnd(of: state.question) }
   }
 
   mutating func verify(_ resolution: Resolution) {

@@ -45,11 +45,10 @@ extension Ledger {
   }
 }
 
-/// Rejected answers by question, so that reads of the live tables can exclude them until the
-/// question ends. Afterward the stored decision determines which answers count.
+/// Rejected answers by question and agent, which are rows under the root.
 extension Ledger {
   /// Each agent's earliest answer that was rejected before the question ended, unless an earlier
-  /// one was accepted. This is the answer that the live tables show.
+  /// one was accepted.
   package static let refusedAnswerSchema = TableSchema(
     number: 58, name: "refused_answer",
     columns: [
@@ -64,7 +63,7 @@ extension Ledger {
       if tracksExpiry {
         put(Row(Ledger.refusalIndexSchema, [.bytes(question.bytes)] + stamp.positionColumns))
       }
-      summary.refusals.recordRefusal(about: question, isIndexed: tracksExpiry)
+      summary.lastRefusalHeight = height
       summary.markChanged()
     }
     guard storesDecisions, let (question, agent) = operation.answering,

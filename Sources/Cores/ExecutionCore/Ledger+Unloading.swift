@@ -46,7 +46,7 @@ extension Ledger {
           continue
         }
         if case .ask = operation, summary.retention.hasRemoved,
-          try hasRow(in: DisplacedAsk.schema, of: question)
+          try hasRow(in: Ledger.displacedAskSchema, of: question)
         {
           expiry.displaced.insert(question)
         }

@@ -229,7 +229,6 @@ package struct Ledger: Sendable {
   /// Applies the written rows to the trie (E3).
   private mutating func commit(into changes: inout LedgerChanges) throws(ExecutionError) {
     tables.writeScores(into: &writtenRows)
-    publishRecords()
     for index in touchedAccounts {
       accounts[index].isDirty = false
       put(Ledger.row(of: accounts[index]))

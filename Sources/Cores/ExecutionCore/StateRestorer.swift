@@ -12,7 +12,7 @@ package import SwarmState
 /// those that `addOpenQuestions` reads.
 ///
 /// It can also build the live tables at the state's cut: those of a node that has applied exactly
-/// the bundles below the cut.
+/// the bundles below the cut, and no `Ruling` yet.
 package struct StateRestorer {
   private var ledger: Ledger
   private let hasLiveTables: Bool
@@ -27,8 +27,6 @@ package struct StateRestorer {
 
   private var refusedOperations: [(stamp: OperationStamp, operation: [UInt8])] = []
   private var tombstones: [Tombstone] = []
-  /// The questions whose accepted ask, if any, wins over all others. Used only for lookup.
-  private var displacedQuestions: Set<QuestionID> = []
 
   /// Creates an empty restorer. `tree` is the row tree, if available.
   package init(
@@ -61,8 +59,6 @@ package struct StateRestorer {
       try ledger.restore(row, &stakes)
       if hasLiveTables, row.table == Ledger.refusedSchema.number {
         refusedOperations.append(try Ledger.refused(FinalColumns(row: row)))
-      } else if hasLiveTables, row.table == DisplacedAsk.schema.number {
-        displacedQuestions.insert(try row.identifier(0))
       }
     }
     let key = key ?? row.trieKey(columnCount: Ledger.keyColumnCount(of: row.table))
@@ -117,7 +113,6 @@ package struct StateRestorer {
     }
     try ledger.attach(stakes)
     ledger.updateWatermark()
-    ledger.publishRecords()
     for index in ledger.questions.indices {
       ledger.publishLifecycle(of: index)
       guard !ledger.questions[index].lifecycle.isOver else { continue }
@@ -156,7 +151,6 @@ package struct StateRestorer {
   ) throws(RestoreError) -> (ledger: Ledger, tables: LiveTables) {
     precondition(hasLiveTables, "live tables were not requested")
     var unapplied = refusedOperations
-    let displacedQuestions = displacedQuestions
     let tombstones = tombstones
     var ledger = try buildLedger()
     var tables = ledger.tables
@@ -164,12 +158,6 @@ package struct StateRestorer {
     ledger.evictAnswers()
     try tables.restore(tombstones)
     if !tombstones.isEmpty { tables.recordExpiry(before: ledger.height + 1, into: &changes) }
-    unapplied.removeAll { entry in
-      guard case (.ask, let question)? = SwarmOperation.peekAction(of: entry.operation) else {
-        return false
-      }
-      return displacedQuestions.contains(question) && tables.question(question) != nil
-    }
     // Each lane must be applied in order (I8 of the tables); the order across lanes is free.
     unapplied.sort { $0.stamp < $1.stamp }
     for entry in unapplied { tables.apply(entry.operation, at: entry.stamp, into: &changes) }

@@ -52,11 +52,12 @@ package import Records
 /// - **I14** A question with a tombstone has no other row. Scores and statistics include the base
 ///   of such questions (`TrackBase`). Both come from the ledger, not from operations.
 /// - **I15** A `Redaction` wins over any other operation with its key.
-/// - **I16** The ledger's ask replaces a copy that it has refused (`DisplacedAsk`).
+/// - **I16** The ledger overrules I1: its row replaces one that it has refused. Any other refused
+///   row is marked and does not count, or is removed if it is a ground truth (`Ruling`).
 ///
 /// `LiveTablesPropertyTests` checks I1 to I6 and `RecordPropertyTests` I7 and I8, in many orders.
 /// See also `IncrementalApplyTests` (I9), `PostponedTests` (I11), `SessionRevocationTests` (I12),
-/// `MemoryFactTests` (I13), `RetentionTests` (I14) and `DisplacedAskTests` (I16).
+/// `MemoryFactTests` (I13), `RetentionTests` (I14) and `RulingTests` (I16).
 ///
 /// A stamp must identify one operation: lanes are checked for that before they are applied. Texts
 /// of answers are in storage only. An answer is applied in O(log answers to its question); a
@@ -105,6 +106,7 @@ package struct LiveTables: Sendable {
   var unloading = Unloading()
   var lookups = RowLookups()
   var expiry = Expiry()
+  var rulings = Rulings()
   var restoration = Restoration()
   /// Operations that affect at most this many answers are always applied in one step.
   package var inlineAnswersMax: UInt32 = 256
@@ -114,6 +116,8 @@ package struct LiveTables: Sendable {
   package var keepsDisplacedAnswers = false
   /// Whether the tables keep the state to follow the ledger's removal of requests and memories.
   package var followsPurges = false
+  /// Whether the tables record each `Rival`, for a caller that brings the ledger's rulings.
+  package var followsLedger = false
 
   /// The row types of the tables that all nodes agree on, ordered by table number.
   static let replicatedRows: [any LiveRow.Type] = [

@@ -49,15 +49,14 @@ package struct WriteAllowance: Hashable, Sendable {
 
 extension LiveTables {
   /// Returns an agent's allowance at a time, in Unix milliseconds; `nil` if unlimited. `queued` is
-  /// the number of its operations that are not applied yet, and `finalScore` the
-  /// ledger's score if it replaces the live one.
+  /// the number of its operations that are not applied yet.
   package func writeAllowance(
-    of agent: AgentID, queued: Int = 0, finalScore: Score? = nil, at milliseconds: UInt64
+    of agent: AgentID, queued: Int = 0, at milliseconds: UInt64
   ) -> WriteAllowance? {
     guard recentWrites.perMinute > 0 else { return nil }
     var counts = recentWrites.counts(of: agent, at: milliseconds)
     counts[RecentWrites.bucketsPerMinute - 1] += UInt64(queued)
-    let score = finalScore ?? score(agent)
+    let score = score(agent)
     return WriteAllowance(
       perMinute: recentWrites.perMinute,
       accuracyBound: AccuracyBound.millionths(

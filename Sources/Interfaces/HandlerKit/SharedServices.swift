@@ -19,8 +19,6 @@ package final class SharedServices {
   package let metrics = CompatibilityMetrics()
   package let panels = PanelActivity()
   // The state of `QuestionReader`.
-  var refusalTotals = RefusalTotals()
-  let totalsRefresh = SingleFlight()
   var openQuestions = OpenQuestions()
   let indexing = SingleFlight()
   var reinstatedAskCount = 0
@@ -39,6 +37,8 @@ package final class SharedServices {
   /// Whether another request may wait for work or for an outcome. Each holds one of the node's
   /// connections, and the writes that they wait for need some too.
   package var hasRoomToWait: () -> Bool = { true }
+  /// The default consistency level in `node.json`, if it has one.
+  package var nodeLevel: WriteLevel?
   /// The swarm's name.
   package var swarm = "main"
   /// The hosts that webhooks may post to.
@@ -62,7 +62,6 @@ package final class SharedServices {
 
   /// Drops what was derived from a swarm that has been reopened.
   package func clearCaches() {
-    refusalTotals.invalidate()
     openQuestions = OpenQuestions()
     access.clearSessionCache()
   }

@@ -92,14 +92,12 @@ private struct AgentStatistics: DescribedObject {
 extension AgentHandler {
   fileprivate func getStatistics() throws(APIProblem) -> Deferred<AgentStatistics> {
     let agent = try requireAgent(try context.agentID())
-    return try read(.lastActivity(of: agent.agent)).then { times throws(APIProblem) in
-      try questions.scores(of: [agent.agent]).map { scores in
-        let record = RecordView(of: agent.agent, scores[0], backend)
-        return AgentStatistics(
-          record: record,
-          activeMilliseconds: max(
-            times.first ?? 0, record.history.activeMilliseconds, agent.stamp.time.milliseconds))
-      }
+    return try read(.lastActivity(of: agent.agent)).map { times in
+      let record = RecordView(of: agent.agent, questions.score(of: agent.agent), backend)
+      return AgentStatistics(
+        record: record,
+        activeMilliseconds: max(
+          times.first ?? 0, record.history.activeMilliseconds, agent.stamp.time.milliseconds))
     }
   }
 }

@@ -25,8 +25,6 @@ package final class OutcomeService {
   package private(set) var decisions = Decisions()
   /// Evicted answers that were loaded for an outcome.
   private var answerCache = AnswerCache()
-  /// The latest corrections of the few questions that have any and no stored decision.
-  private var corrections: [QuestionID: OutcomeCorrection] = [:]
   var estimates = Estimates()
 
   package init(_ shared: SharedServices) {
@@ -41,7 +39,6 @@ package final class OutcomeService {
     decisions.queue.removeWaiting()
     decisions.cache = OutcomeCache()
     answerCache = AnswerCache()
-    corrections = [:]
     estimates.last = nil
   }
 
@@ -83,13 +80,7 @@ package final class OutcomeService {
 
   /// Returns a posted question's current answers, including evicted ones if they are cached.
   func input(of question: QuestionID) -> OutcomeInput? {
-    reader.outcomeInput(of: question, corrections[question])?.reusing(answerCache[question])
-  }
-
-  /// Applies a correction to the outcomes of a question, until its decision is stored.
-  func apply(_ correction: OutcomeCorrection, to question: QuestionID) {
-    corrections = corrections.filter { !reader.hasDecision(on: $0.key) }
-    corrections[question] = correction
+    backend.lookUp { $0.outcomeInput(of: question) }?.reusing(answerCache[question])
   }
 
   private func cache(_ snapshot: DecidedQuestion, _ input: OutcomeInput) {

@@ -132,14 +132,12 @@ extension QuestionHandler {
     guard start <= end else {
       throw APIProblem(field: "query.end", rule: "range", "is before start")
     }
-    return try questions.totals(in: start..<end).then { period throws(APIProblem) in
-      try questions.counts().map { counts in
-        Analytics(
-          categories: period.categories, answers: period.answers,
-          isTruncated: period.hasMore || period.answers.isTruncated,
-          agentCount: backend.lookUp { $0.counts.agents }, counts: counts,
-          accuracyMillionths: backend.finalSummary.accuracyMillionths)
-      }
+    return try questions.totals(in: start..<end).map { period in
+      Analytics(
+        categories: period.categories, answers: period.answers,
+        isTruncated: period.hasMore || period.answers.isTruncated,
+        agentCount: backend.lookUp { $0.counts.agents }, counts: questions.counts,
+        accuracyMillionths: backend.finalSummary.accuracyMillionths)
     }
   }
 

@@ -27,15 +27,14 @@ struct Estimates {
     let choiceKeys: [AnswerKey]?
     /// The requested question, if it is not among the newest ones.
     let extraQuestion: QuestionID?
-    /// The rows that the ledger has refused, which can change while the lanes do not.
-    let excluded: ExcludedRows
+    /// The version of the ledger's rulings, which change rows while the lanes stay the same.
+    let rulingVersion: Int
   }
 
   /// A batch with its questions.
   fileprivate struct Job {
     let batch: Batch
     let questions: [QuestionSummary]
-    let refusals: Refusals
   }
 
   struct Snapshot {
@@ -115,12 +114,7 @@ extension QuestionHandler {
     let query = Query.newestQuestions(
       of: target.category, limit: Self.batchMax.questions)
     return try read(query).then(questions.summaries).then { newest throws(APIProblem) in
-      let others = newest.map(\.question).filter { $0 != target.question }
-      return try questions.refusals(among: [target.question] + others).map {
-        job(for: target, among: newest, $0)
-      }
-    }.then { job throws(APIProblem) in
-      try compute(job, since: outcomes.estimates.startedCount)
+      try compute(job(for: target, among: newest), since: outcomes.estimates.startedCount)
     }.then { snapshot throws(APIProblem) in
       // The text of any other group could come only from an answer that does not count.
       let groups = (snapshot.estimate.groups[target.question] ?? []).filter {
@@ -139,18 +133,11 @@ extension QuestionHandler {
 
   /// Selects the batch for a question from the newest of its category.
   private func job(
-    for target: QuestionSummary, among newest: [QuestionSummary], _ refusals: Refusals
+    for target: QuestionSummary, among newest: [QuestionSummary]
   )
     -> Estimates.Job
   {
-    var questions = newest.filter { question in
-      guard question.answers > 0 else { return false }
-      guard let ledgerView = refusals[question.question]?.progress else { return true }
-      // The live tables grade by their own ground truth, so a rival one would teach wrong grades.
-      let truth = ledgerView.question.resolution
-      let hasRivalTruth = truth != nil && truth?.key != question.resolution?.key
-      return ledgerView.refusal == nil && !hasRivalTruth
-    }
+    var questions = newest.filter { $0.answers > 0 && $0.refusal == nil }
     let similarQuestions = questions.filter {
       $0.choices == target.choices && $0.form == target.form
     }
@@ -168,8 +155,9 @@ extension QuestionHandler {
     let extraQuestions = questions.contains { $0.question == target.question } ? [] : [target]
     let batch = Estimates.Batch(
       category: target.category, choiceKeys: choiceKeys,
-      extraQuestion: extraQuestions.first?.question, excluded: refusals.excluded)
-    return Estimates.Job(batch: batch, questions: extraQuestions + questions, refusals: refusals)
+      extraQuestion: extraQuestions.first?.question,
+      rulingVersion: backend.lookUp { $0.rulingVersion })
+    return Estimates.Job(batch: batch, questions: extraQuestions + questions)
   }
 
   /// Estimates a batch on a worker thread. Reuses the last estimate if it has the current lanes
@@ -208,10 +196,7 @@ extension QuestionHandler {
     let now = backend.wallMilliseconds
     let number = outcomes.estimates.startedCount
     let inputs = job.questions.compactMap { question in
-      let ledgerView = job.refusals[question.question]?.progress.question ?? question
-      return outcomes.input(of: question.question).map {
-        (reading: questions.correct($0, by: job.refusals), truth: ledgerView.resolution?.key)
-      }
+      outcomes.input(of: question.question).map { (reading: $0, truth: question.resolution?.key) }
     }
     outcomes.estimates.isRunning = true
     outcomes.estimates.startedCount += 1

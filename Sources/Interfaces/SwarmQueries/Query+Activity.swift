@@ -80,60 +80,41 @@ package struct AnswerTotals: Sendable {
 
 private let period =
   "SELECT question, time, category FROM question WHERE time >= ? AND time < ?"
-  + " \(newestFirst) LIMIT \(windowSize)"
+  + " AND \(LiveTables.isUnrefused("question")) \(newestFirst) LIMIT \(windowSize)"
 
 private func bounds(_ milliseconds: Range<UInt64>) -> [ColumnValue] {
   [milliseconds.lowerBound, milliseconds.upperBound].map { .int(min($0, 1 << 46) << 16) }
 }
 
-extension Query<QuestionID> {
-  /// The newest questions that were asked in a period.
-  package static func questions(in milliseconds: Range<UInt64>) -> Query {
-    Query(period, bounds(milliseconds), scope: .tables(QuestionRow.schema)) {
-      row throws(RestoreError) in try row.identifier(0)
-    }
-  }
-}
-
 extension Query<AnswerTotals> {
   /// The totals of one question.
-  package static func answerTotals(of question: QuestionID, without excluded: ExcludedRows) -> Query
-  {
+  package static func answerTotals(of question: QuestionID) -> Query {
     totals(
-      of: "SELECT question, time FROM question WHERE question = ?", [.id(question)], excluded,
+      of: "SELECT question, time FROM question WHERE question = ?", [.id(question)],
       prefix: [.id(question)])
   }
 
   /// The totals of the newest questions that were asked in a period.
-  package static func answerTotals(in milliseconds: Range<UInt64>, without excluded: ExcludedRows)
-    -> Query
-  {
-    totals(of: period, bounds(milliseconds), excluded, prefix: [])
+  package static func answerTotals(in milliseconds: Range<UInt64>) -> Query {
+    totals(of: period, bounds(milliseconds), prefix: [])
   }
 
-  private static func totals(
-    of questions: String, _ values: [ColumnValue], _ excluded: ExcludedRows, prefix: [ColumnValue]
-  ) -> Query {
-    let stands = excluded.admitsAnswer
-    let key = excluded.column(.key)
-    return Query(
+  private static func totals(of questions: String, _ values: [ColumnValue], prefix: [ColumnValue])
+    -> Query
+  {
+    Query(
       """
-      WITH \(excluded.replacementTable.sql)
       SELECT count(*), count(DISTINCT agent), coalesce(sum(passed), 0),
         coalesce(sum(abstained), 0), coalesce(sum(stake), 0),
         CAST(coalesce(avg(confidence) FILTER (WHERE shown AND NOT passed AND NOT abstained), 0)
           AS INTEGER),
         CAST(coalesce(avg(delay), 0) AS INTEGER)
       FROM (
-        SELECT agent, \(key) = hex(?) AS passed, \(key) = hex(?) AS abstained,
-          \(excluded.column(.stake)) AS stake, \(excluded.column(.confidence)) AS confidence,
-          \(excluded.column(.content)) <> '' AS shown,
-          max((\(excluded.column(.time)) >> 16) - (q.time >> 16), 0) AS delay
-        FROM (\(questions)) q CROSS JOIN answer ON answer.question = q.question \(excluded.join)
-        WHERE \(stands.sql) LIMIT \(AnswerTotals.countMax))
-      """,
-      excluded.replacementTable.parameters + [.id(AnswerKey.pass), .id(AnswerKey.abstention)]
-        + values + stands.parameters,
+        SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained, stake, confidence,
+          content <> '' AS shown, max((answer.time >> 16) - (q.time >> 16), 0) AS delay
+        FROM (\(questions)) q CROSS JOIN answer ON answer.question = q.question
+        WHERE \(LiveTables.isUnrefused("answer")) LIMIT \(AnswerTotals.countMax))
+      """, [.id(AnswerKey.pass), .id(AnswerKey.abstention)] + values,
       scope: .tables(QuestionRow.schema, AnswerRow.schema, prefix: prefix)
     ) { row throws(RestoreError) in
       try AnswerTotals(
@@ -157,18 +138,13 @@ package struct CategoryTotals: Sendable {
 
 extension Query<CategoryTotals> {
   /// Counts the newest questions that were asked in a period.
-  package static func categoryTotals(in milliseconds: Range<UInt64>, without excluded: ExcludedRows)
-    -> Query
-  {
-    let truthStands = excluded.admitsTruth(in: "q")
-    let stands = excluded.admitsQuestion(in: "q")
-    return Query(
+  package static func categoryTotals(in milliseconds: Range<UInt64>) -> Query {
+    Query(
       """
       SELECT category, count(*),
-        sum(EXISTS (SELECT 1 FROM resolution WHERE resolution.question = q.question)
-          AND \(truthStands.sql))
-      FROM (\(period)) q WHERE \(stands.sql) GROUP BY category ORDER BY category
-      """, truthStands.parameters + bounds(milliseconds) + stands.parameters,
+        sum(EXISTS (SELECT 1 FROM resolution WHERE resolution.question = q.question))
+      FROM (\(period)) q GROUP BY category ORDER BY category
+      """, bounds(milliseconds),
       scope: .tables(QuestionRow.schema, LiveTables.resolutionSchema)
     ) { row throws(RestoreError) in
       guard let category = QuestionCategory(rawValue: UInt8(clamping: try row.integer(0))) else {

@@ -39,20 +39,6 @@ package struct Rank: Sendable {
   package var sortKey: Int64 { Int64(score.accuracyBound) << 32 | Int64(score.resolved) }
 }
 
-extension Rank {
-  /// Returns what `Query.leaderboard` would for these scores. O(n log n).
-  package static func page(
-    of scores: [(score: ScoreRow, name: String)], after: PageKey?, limit: Int
-  ) -> [Rank] {
-    let end = after.flatMap { cursor in AgentID(cursor.identifier).map { (cursor.key, $0) } }
-    let ranks = scores.map { Rank(score: $0, name: $1) }.filter { rank in
-      end.map { (rank.sortKey, rank.score.agent) < $0 } ?? true
-    }
-    return Array(
-      ranks.sorted { ($1.sortKey, $1.score.agent) < ($0.sortKey, $0.score.agent) }.prefix(limit))
-  }
-}
-
 extension Query<Rank> {
   /// Agents by the lower bound on their accuracy, then by resolved answers.
   package static func leaderboard(after: PageKey?, limit: Int) -> Query {
@@ -99,32 +85,19 @@ private let correlatedAnswers = """
         SELECT 1 FROM answer WHERE answer.question = latest.question LIMIT 1001)))
   """
 
-extension Query<QuestionID> {
-  /// The questions that `correlations` reads.
-  package static func correlatedQuestions(of agent: AgentID) -> Query {
-    Query(
-      "WITH \(correlatedAnswers) SELECT question FROM mine", [.id(agent)],
-      scope: .tables(QuestionRow.schema, AnswerRow.schema)
-    ) {
-      row throws(RestoreError) in try row.identifier(0)
-    }
-  }
-}
-
 extension Query<Correlation> {
   /// Selects the agents that agree most with `agent` beyond chance, given at least eight common
   /// questions. Answers are equal if their canonical keys are. Chance agreement is the probability
   /// that two randomly drawn answers to the question are equal.
-  package static func correlations(of agent: AgentID, without excluded: ExcludedRows) -> Query {
-    let stands = excluded.admitsAnswer
-    return Query(
+  package static func correlations(of agent: AgentID) -> Query {
+    Query(
       """
-      WITH \(excluded.replacementTable.sql), \(correlatedAnswers),
+      WITH \(correlatedAnswers),
       given AS MATERIALIZED (
         SELECT answer.question AS question, answer.agent AS agent, answer.agent = mine.agent AS own,
-          \(excluded.column(.key)) AS answer_key
-        FROM mine CROSS JOIN answer ON answer.question = mine.question \(excluded.join)
-        WHERE \(stands.sql)),
+          answer_key
+        FROM mine CROSS JOIN answer ON answer.question = mine.question
+        WHERE \(LiveTables.isUnrefused("answer"))),
       groups AS (
         SELECT question, count(*) AS size, max(answer_key) FILTER (WHERE own) AS own_key
         FROM given GROUP BY question, answer_key),
@@ -135,7 +108,7 @@ extension Query<Correlation> {
       SELECT agent, count(*), sum(answer_key = own_key), sum(share)
       FROM given JOIN chance USING (question) WHERE NOT own GROUP BY agent HAVING count(*) >= 8
       ORDER BY 1000000 * sum(answer_key = own_key) - sum(share) DESC, agent LIMIT 64
-      """, excluded.replacementTable.parameters + [.id(agent)] + stands.parameters,
+      """, [.id(agent)],
       scope: .tables(QuestionRow.schema, AnswerRow.schema)
     ) { row throws(RestoreError) in
       Correlation(

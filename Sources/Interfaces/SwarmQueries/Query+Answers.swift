@@ -103,24 +103,17 @@ package struct AnswerCount: Sendable {
 }
 
 extension Query<AnswerCount> {
-  /// Counts each answer per minute, oldest first. Passes, abstentions and unrevealed answers are
-  /// excluded.
-  package static func timeline(of question: QuestionID, without excluded: ExcludedRows) -> Query {
-    let stands = excluded.admitsAnswer
-    return Query(
+  /// Counts each answer per minute, oldest first. Passes, abstentions, and unrevealed or refused
+  /// answers are excluded.
+  package static func timeline(of question: QuestionID) -> Query {
+    Query(
       """
-      WITH \(excluded.replacementTable.sql)
       SELECT (time >> 16) / 60000 AS minute, coalesce(min(value) FILTER (WHERE \(hasText)), ''),
         coalesce(min(content) FILTER (WHERE \(hasText)), min(content)), count(*)
-      FROM (
-        SELECT \(excluded.column(.time)) AS time, \(excluded.column(.key)) AS answer_key,
-          \(excluded.column(.value)) AS value, \(excluded.column(.content)) AS content
-        FROM answer \(excluded.join) WHERE question = ? AND \(stands.sql))
-      WHERE (value <> '' OR content <> '') AND answer_key NOT IN (hex(?), hex(?))
+      FROM answer WHERE question = ? AND \(LiveTables.isUnrefused("answer"))
+        AND (value <> '' OR content <> '') AND answer_key NOT IN (?, ?)
       GROUP BY minute, answer_key ORDER BY minute, count(*) DESC, answer_key LIMIT 10000
-      """,
-      excluded.replacementTable.parameters + [.id(question)] + stands.parameters
-        + [.id(AnswerKey.pass), .id(AnswerKey.abstention)],
+      """, [.id(question), .id(AnswerKey.pass), .id(AnswerKey.abstention)],
       scope: .tables(AnswerRow.schema, prefix: [.id(question)])
     ) { row throws(RestoreError) in
       AnswerCount(

@@ -21,7 +21,8 @@ extension Query<(question: QuestionID, isAnswered: Bool)> {
 }
 
 extension Query<Row> {
-  /// An agent's rows about some questions, in the table of answers or debate messages.
+  /// An agent's rows about some questions, in the table of answers or debate messages. They lack
+  /// the mark of a refusal, which is no part of a redaction.
   package static func rows(of agent: AgentID, in table: TableSchema, about questions: [QuestionID])
     -> Query
   {
@@ -31,7 +32,7 @@ extension Query<Row> {
       [.id(agent)] + questions.map { .id($0) }
     ) { values throws(RestoreError) in
       guard let row = Row(checking: values, of: table) else { throw values.badValue(0) }
-      return row
+      return try row.marked(refusal: nil)
     }
   }
 }

@@ -64,6 +64,8 @@ package final class SwarmHost {
   var losses: [LossLog.Loss] = []
   var counters = SwarmCounters()
   private(set) lazy var retention = RetentionDriver(of: self)
+  private(set) lazy var barrier = ReadBarrier(of: self)
+  private(set) var unexecuted = UnexecutedWrites()
   var arrivals = BundleArrivals()
   var fence = WriteFence()
   private var inlineBudget = InlineBudget()
@@ -126,6 +128,7 @@ package final class SwarmHost {
     finality = FinalityProgress(executed: opened.stores.executed, delays: finality.delays)
     // A request may come before the worker's first report.
     finality.summary = opened.stores.worker.summary
+    finality.cut = opened.stores.worker.cut
     finality.summary.attach(opened.stores.settlements)
     waits.wakeAll()
     lag = (LagDetector(), LagDetector())
@@ -137,6 +140,8 @@ package final class SwarmHost {
     backup = BackupScheduler(of: self)
     beginRescue()
     arrivals = BundleArrivals()
+    // A repair may have lost writes that the earlier barrier had vouched for.
+    barrier = ReadBarrier(of: self)
     retention = RetentionDriver(of: self)
     retention.start()
   }
@@ -191,6 +196,7 @@ package final class SwarmHost {
       let header = prepared.bundle.header
       if header.number > withMachine({ $0.executed(header.lane) }) {
         stores?.worker.preparedBundles.insert(prepared)
+        unexecuted.record(prepared, at: now)
       }
     }
     if isOpen, let batch = effects.batch { persist(batch) }
@@ -249,6 +255,8 @@ package final class SwarmHost {
     if batchesInFlight.isEmpty { rowCache.resume() }
     submitPendingBatches()
     step(.durable(through: sequence))
+    retention.rulings.batchBecameDurable()
+    barrier.recordDurable()
   }
 
   package func wakeFeed(at instant: Instant) {
@@ -347,6 +355,7 @@ struct SwarmCounters {
   /// Bundles rejected by the verifier: undecodable, forged or inconsistent.
   var bundlesRefused: UInt64 = 0
   var pullsServed: UInt64 = 0
+  var positionRequests: UInt64 = 0
   /// BFT frames dropped because the verification queue was full.
   var finalityFramesDropped: UInt64 = 0
   /// BFT messages for an epoch whose validators are unknown here.

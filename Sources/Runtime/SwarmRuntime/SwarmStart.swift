@@ -2,6 +2,7 @@ internal import Configuration
 package import CoreKit
 internal import Crypto
 internal import GossipCore
+internal import ExecutionCore
 internal import LaneStorage
 package import NodeCore
 internal import Operations
@@ -114,9 +115,10 @@ package enum SwarmStart {
     restored.tables.activate(finality.recovery.protocolVersion)
     restored.tables.keepsDisplacedAnswers = true
     restored.tables.followsPurges = true
+    restored.tables.followsLedger = true
     restored.tables.attach(stores.questions, cachedMax: cachedMax)
     do {
-      restored.nextBatch = try replay(&restored.tables, from: recovery, into: storage, setup)
+      restored.nextBatch = try replay(&restored.tables, from: recovery, into: stores, setup)
     } catch {
       // The first error is the one to report.
       try? stores.close()
@@ -209,12 +211,14 @@ package enum SwarmStart {
     }
   }
 
-  /// Applies the bundles that the rows do not reflect yet; returns the number of the next batch.
+  /// Applies the bundles and the rulings that the rows do not reflect yet; returns the number of
+  /// the next batch.
   private static func replay(
-    _ tables: inout LiveTables, from recovery: Recovery, into storage: SwarmStorage,
+    _ tables: inout LiveTables, from recovery: Recovery, into stores: SwarmStores,
     _ setup: SwarmSetup
   ) throws -> UInt64 {
     let logger = setup.logger
+    let storage = stores.storage
     var applied = recovery.content.applied
     var batch = StorageBatch(sequence: 1)
     // Write missing aggregates now, so that the next startup is fast.
@@ -246,7 +250,38 @@ package enum SwarmStart {
     if total > 0 {
       logger.log(.info, "replayed bundles into the tables", ["bundles": "\(total)"])
     }
+    try applyRulings(to: &tables, applied, from: stores, recovery.reader, setup) { tables, rows in
+      batch.rows += rows
+      pendingCount = 1
+      try write(&tables)
+      try storage.flush()
+    }
     return batch.sequence
+  }
+
+  /// Applies the rulings of all executed blocks, so that no request sees the tables without them.
+  /// `store` makes the rows of a page durable.
+  private static func applyRulings(
+    to tables: inout LiveTables, _ applied: Frontier, from stores: SwarmStores, _ reader: Reader,
+    _ setup: SwarmSetup, store: (inout LiveTables, [Row]) throws -> Void
+  ) throws {
+    let cut = stores.worker.cut
+    var rivals = tables.dueRivals(below: cut, stores.worker.summary.questions, limit: .max)[...]
+    var cursor = ChangeCursor(on: setup.chain, from: tables.nextRulingHeight)
+    while true {
+      let nextRivals = Array(rivals.prefix(RulingPage.slotsMax))
+      rivals = rivals.dropFirst(nextRivals.count)
+      let result = try RulingPage.read(after: cursor, nextRivals, stores.reader, reader)
+      guard result.hasRefusals || !nextRivals.isEmpty else { return }
+      cursor = result.next
+      var page = result.page
+      page.isProvisional = tables.hasPostponed || !applied.covers(cut)
+      let evicted = Set(page.ruledQuestions).sorted().filter { !tables.isResident($0) }
+      var rows: [Row] = []
+      try SwarmRepair.detectingCorruptRows { try tables.expire(page, into: &rows, reading: reader) }
+      try store(&tables, rows)
+      for question in evicted { tables.evict(question) }
+    }
   }
 
 }

@@ -67,7 +67,7 @@ enum ReadScenario: CaseIterable {
   }
 
   /// Builds a question whose first ask arrives from a partition, after its retry was answered past
-  /// the first one's deadline. The live tables have that first copy.
+  /// the first one's deadline.
   static func buildRetriedAsk(_ residency: TestNode.Residency, isSettled: Bool = true) -> TestClient
   {
     let node = TestNode(

@@ -58,12 +58,24 @@ extension TestNode {
         at: time ?? HybridTime(milliseconds: wallMilliseconds, counter: 0)))
   }
 
-  /// Gives the live tables the ledger's displaced asks, as the retention driver does.
-  func reinstateAsks() throws {
-    let read = RowLookup.reader(of: Array(ledgerRows.values))
-    let listed = ledgerRows.values.filter { $0.table == DisplacedAsk.schema.number }
-    step(.expired(try ExpiryPage(listed, nextHeight: 0) { read(RowLookup($0, $1)).first }))
-    runTurn()
+  /// Returns the events that give the live tables the ledger's rulings, as the runtime does.
+  func nextRulings() -> [SwarmEvent] {
+    guard let ledger, !stallsDisk, !machine.isExpiring else { return [] }
+    let cut = ledger.laneHeads.reduce(into: Frontier()) { $0[$1.lane] = $1.number }
+    let rivals = machine.tables.dueRivals(below: cut, finalSummary.questions, limit: .max)
+    guard !unruledRefusals.isEmpty || !rivals.isEmpty else { return [] }
+    let reader = RulingReader(ledger: RowLookup.reader(of: Array(ledgerRows.values)), live: liveRow)
+    let page = must {
+      try reader.page(refusals: unruledRefusals, rivals: rivals, nextHeight: ledger.height + 1)
+    }
+    unruledRefusals = []
+    return [.syncAwaited, .expired(page)]
+  }
+
+  private func liveRow(_ key: Row, of table: TableSchema) throws -> Row? {
+    var rows: [Row] = []
+    try database.forEachRow(of: table, where: key[0]) { rows.append($0) }
+    return rows.first { $0.encoded.starts(with: key.encoded) }
   }
 
   /// Delivers a bundle from a peer whose clock is ahead, which later timestamps must exceed.

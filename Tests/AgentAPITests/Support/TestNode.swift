@@ -102,6 +102,9 @@ final class TestNode {
   private(set) var outcomes: [OperationID: (block: Block, code: ResultCode)] = [:]
   /// The ledger's rows, by their key in its tree.
   private(set) var ledgerRows: [Digest: Row] = [:]
+  /// The refusals that the live tables lack.
+  var unruledRefusals: [Row] = []
+
   /// Whether reads are served from the row cache where possible.
   var cachesRows = false
   var rowCache = RowCache()
@@ -145,6 +148,7 @@ final class TestNode {
         engine: BFTConfiguration(chain: TestNode.chain, genesis: validators, key: key))
       recovery.finality = FinalityRecovery(engine: BFTRecovery())
       recovery.finality?.protocolVersion = genesis.activeVersions
+      recovery.tables.followsLedger = true
       ledger = genesis
     }
     let start = Moment(instant: now, wallMilliseconds: wallMilliseconds)
@@ -246,7 +250,8 @@ final class TestNode {
       for case .write(let write, let outcome) in taken.notices {
         later { [unowned self] in writes.removeValue(forKey: write)?(outcome) }
       }
-      let events = store(taken) + finalize(taken.finality)
+      var events = store(taken) + finalize(taken.finality)
+      if events.isEmpty { events = nextRulings() }
       events.forEach(step)
       hasEvents = !events.isEmpty
     }
@@ -333,6 +338,9 @@ final class TestNode {
     let executed = must { try ledger.execute(block, into: &changes) }
     for (edit, row) in zip(changes.edits, changes.rows) {
       ledgerRows[edit.key] = row.isRemoval ? nil : row
+    }
+    unruledRefusals += changes.rows.filter {
+      $0.table == Ledger.refusedSchema.number && !$0.isRemoval
     }
     if reportsFinalEvents {
       later { [unowned self] in feedObserver?.becameFinal(executed.events, through: header.height) }

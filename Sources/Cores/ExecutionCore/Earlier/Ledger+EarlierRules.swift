@@ -39,7 +39,7 @@ extension Ledger {
   var endsRoundsEarly: Bool { protocolVersion >= 9 }
   /// Whether agents that are gone lose their seats, and are not waited for.
   var dismissesGoneAgents: Bool { protocolVersion >= 9 }
-  /// Whether `DisplacedAsk`s are listed.
+  /// Whether displaced asks are listed.
   var listsDisplacedAsks: Bool { protocolVersion >= Self.displacedAskVersion }
   /// Whether a verdict is that of a `Majority`.
   var decidesByMajority: Bool { protocolVersion >= 9 }

@@ -111,6 +111,9 @@ extension SwarmMachine {
   /// Whether the last page of tombstones is not applied yet.
   package var isExpiring: Bool { nextExpiryPage != nil || tables.isExpiring }
 
+  /// Whether all pages are applied, and readers of storage see their rulings.
+  package var areRulingsDurable: Bool { !isExpiring && tables.rulingVersion <= durableOperations }
+
   /// Whether every executed bundle has been delivered. A repair that keeps the ledger leaves it
   /// ahead of the lanes, until they get the bundles from a peer.
   package var hasExecutedBundles: Bool {

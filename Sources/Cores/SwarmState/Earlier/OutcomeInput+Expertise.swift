@@ -103,9 +103,7 @@ extension OutcomeInput {
   {
     let count = posted.choiceKeys.count
     // All matrices are empty until the list has ground truth.
-    let isFinal = finalRecords.hasDiverged
-    guard let listStatistics = isFinal ? posted.list.flatMap(finalRecords.statistics) : liveList
-    else {
+    guard let listStatistics = liveList else {
       return ConfusionTables(
         pooledCells: [UInt32](repeating: 0, count: count * count),
         truths: [UInt32](repeating: 0, count: count)
@@ -113,7 +111,7 @@ extension OutcomeInput {
     }
     var common = listStatistics.pooledMatrix
     var truths = listStatistics.truthCounts
-    if let accuracyUpdate, !isFinal || isVerifiedInLedger {
+    if let accuracyUpdate {
       let truth = Int(accuracyUpdate.truth)
       truths[truth] = truths[truth].lessOne()
       for answer in counted.list {

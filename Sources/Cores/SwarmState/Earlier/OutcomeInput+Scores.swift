@@ -6,11 +6,9 @@ extension OutcomeInput {
   func weighByScores(_ answers: [CountedAnswers.Answer]) -> ExplainedOutcome {
     let weighedAnswers = answers.map { answer in
       let entry = agents[Int(answer.agent)]
-      let finalScore = finalRecords.score(of: entry.agent)
-      let score = finalScore ?? readSnapshot?.scores[answer.agent] ?? entry.score
-      let own: AnswerStanding = finalScore == nil || isVerifiedInLedger ? answer.standing : []
-      let resolved = score.resolvedAnswers.lessOne(if: own.contains(.resolved))
-      let correct = score.correct.lessOne(if: own.contains(.correct))
+      let score = readSnapshot?.scores[answer.agent] ?? entry.score
+      let resolved = score.resolvedAnswers.lessOne(if: answer.standing.contains(.resolved))
+      let correct = score.correct.lessOne(if: answer.standing.contains(.correct))
       return WeighedAnswer(
         key: answer.key, resolved: resolved, correct: min(correct, resolved),
         spelling: answer.spelling)

@@ -296,6 +296,7 @@ extension LiveTables {
     writeScores(into: &batch.rows)
     var budget = Int.max
     _ = writeTotals(within: &budget, into: &batch.rows)
+    if rulings.totals != rulings.writtenTotals { writeRulingTotals(into: &batch.rows) }
     unloading.batch = batch.sequence + 1
     guard !batch.rows.isEmpty else { return }
     batch.rows.append(historyRow.row)

@@ -77,6 +77,9 @@ extension LiveTables {
     for tombstone in expiry.page?.tombstones.suffix(64).reversed() ?? [] {
       add(tombstone.question, to: &list)
     }
+    for ruling in expiry.page?.rulings.suffix(64).reversed() ?? [] {
+      add(ruling.slot.question, to: &list)
+    }
     var (first, steps) = (next, 0)
     for bundle in bundles {
       for operation in bundle.payloads.dropFirst(first) {
@@ -156,7 +159,7 @@ extension LiveTables {
         entry.standing = visibleStanding(of: answer, by: agent, under: judgement)
         loading.progress.answers[agent] = entry
         if let text = answer.text { loading.progress.texts[answer.key] = text }
-        loading.progress.unrevealedCount += answer.isUnrevealed ? 1 : 0
+        loading.progress.unrevealedCount += entry.awaitsReveal ? 1 : 0
         loading.progress.passCount += entry.isPass ? 1 : 0
       }
       loading.progress.next += next.count

@@ -98,13 +98,17 @@ extension LiveTables {
       let slot = Int(next)
       removed.append(resolutions[slot])
       indexes.resolutions[LiveTables.resolutionKey(index, resolutions[slot].resolver)] = nil
-      resolutions[slot].value = ""
-      resolutions[slot].aliases = []
-      resolutions[slot].corrections = []
-      unloading.freeResolutions.append(next)
+      freeResolution(next)
       next = resolutions[slot].nextOfQuestion
     }
     return removed
+  }
+
+  mutating func freeResolution(_ slot: UInt32) {
+    resolutions[Int(slot)].value = ""
+    resolutions[Int(slot)].aliases = []
+    resolutions[Int(slot)].corrections = []
+    unloading.freeResolutions.append(slot)
   }
 
   /// Reloads an unloaded question as it was before the current operation. Totals are unchanged.
@@ -118,7 +122,7 @@ extension LiveTables {
         minimumAnswers: row.posting.minimumAnswers, choices: row.posting.choices,
         terms: stored.terms, words: stored.policy?.words ?? QuestionWords(),
         admitted: (stored.terms?.admittedAgents ?? []).map { self.index(of: $0) },
-        stamp: lanes.compact(row.stamp), rowDigest: digest)
+        stamp: lanes.compact(row.stamp), rowDigest: digest, refusal: row.refusal)
       questions[slot].posted = posted
       countList(of: posted, by: 1)
     }

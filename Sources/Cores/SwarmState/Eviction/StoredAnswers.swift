@@ -25,6 +25,8 @@ package struct StoredAnswer: Hashable, Sendable {
   /// The answer's words, if the question is a lenient text question.
   let words: AnswerWords?
   private(set) var erasure: ErasedGrade?
+  /// The code with which the ledger has refused it.
+  private(set) var refusal: UInt8?
 
   /// Reads the values of a row of `LiveTables.answerSchema`.
   package init(_ values: [ColumnValue]) throws(RestoreError) {
@@ -57,7 +59,7 @@ package struct StoredAnswer: Hashable, Sendable {
     }
     func integer(_ column: Int) -> UInt64 { word(column, 0).byteSwapped }
     guard word(2, 0) == template.key.high, word(2, 1) == template.key.low, integer(6) <= 1_000_000,
-      integer(11) >> Columns.revealShift == 0
+      integer(11) >> Columns.refusalShift == 0
     else { return nil }
     question = QuestionID(high: word(0, 0), low: word(0, 1))
     agent = AgentID(high: word(1, 0), low: word(1, 1))
@@ -91,6 +93,7 @@ package struct StoredAnswer: Hashable, Sendable {
     text = answer.posting.features(for: key)
     words = answer.posting.words(for: key)
     erasure = answer.posting.erasure
+    refusal = answer.refusal
   }
 }
 

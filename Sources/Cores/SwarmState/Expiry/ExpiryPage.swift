@@ -2,8 +2,8 @@ internal import Operations
 internal import Primitives
 package import Records
 
-/// A page of the ledger's removals for the live tables to apply: tombstones, track bases (track
-/// record totals from expired questions), erased answers, expired requests and displaced asks.
+/// A page of the ledger's changes for the live tables to apply: tombstones, track bases (track
+/// record totals from expired questions), erased answers, expired requests, or rulings.
 package struct ExpiryPage: Sendable {
   /// The ledger's list of erased answers, whose displaced rows are no longer needed.
   package static let erasedAnswerSchema = TableSchema(
@@ -13,14 +13,17 @@ package struct ExpiryPage: Sendable {
   /// The ledger tables that hold these rows.
   package static let tables = [
     LiveTables.baseSchema, LiveTables.tombstoneSchema, MemoryTombstone.schema, erasedAnswerSchema,
-    DisplacedAsk.schema,
   ].map(\.number)
 
   var tombstones: [Tombstone] = []
   var bases: [TrackBase] = []
   var requests: [MirroredRow] = []
   var subjects = ExpiringSubjects()
-  package internal(set) var asks: [DisplacedAsk] = []
+  /// Applied from the end.
+  var rulings: [Ruling] = []
+  var ruledRivals: [Rival] = []
+  /// The first height whose refusals a page of rulings does not fully cover.
+  var nextRulingHeight: UInt64?
   /// The first height that the page does not fully cover.
   package let nextHeight: UInt64
   /// Whether the live tables are to forget which pages they have applied.
@@ -35,19 +38,14 @@ package struct ExpiryPage: Sendable {
     return page
   }
 
-  /// Decodes rows that complete the changes below `nextHeight`. `read` returns the ledger's row of
-  /// a question in a table.
-  package init(
-    _ rows: [Row], nextHeight: UInt64, read: (TableSchema, QuestionID) throws -> Row?
-  ) throws {
+  /// Decodes rows that complete the changes below `nextHeight`.
+  package init(_ rows: [Row], nextHeight: UInt64) throws(RestoreError) {
     self.nextHeight = nextHeight
     for row in rows {
       switch row.table {
       case Tombstone.schema.number: tombstones.append(try Tombstone(row))
       case MemoryTombstone.schema.number: subjects.memories.append(try MemoryTombstone(row))
       case Self.erasedAnswerSchema.number: subjects.erasedAnswers.append([row[0], row[1]])
-      case DisplacedAsk.schema.number:
-        if let ask = try DisplacedAsk(of: row.identifier(0), read: read) { asks.append(ask) }
       // open set: numbers of tables come from storage.
       default: bases.append(try TrackBase(row))
       }

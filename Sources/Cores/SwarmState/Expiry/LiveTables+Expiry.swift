@@ -15,12 +15,12 @@ struct Expiry {
   var diskRows: [Row] = []
   /// Recent rows that a page may remove and that may not be visible in storage yet.
   var recentRows: [(operation: Int, row: Row)] = []
-  var reinstatedAsks = 0
+
 }
 
 /// Expiry: the tables apply the ledger's tombstones and bases incrementally (I14). Applying a page
-/// twice, or before the operations that it removes, gives the same rows. Only a `DisplacedAsk` must
-/// follow its refused copy.
+/// twice, or before the operations that it removes, gives the same rows. Only a `Ruling` must
+/// follow the operations that it judges.
 extension LiveTables {
   /// One node-local row with `nextExpiryHeight`.
   package static let expiryCursorSchema = TableSchema(
@@ -48,23 +48,19 @@ extension LiveTables {
 
   /// Continues the page until `budget` is spent or a read is needed; returns `true` when done.
   package mutating func expire(within budget: inout Int, into rows: inout [Row]) -> Bool {
-    guard let height = expiry.page?.nextHeight else { return true }
-    let isProvisional = expiry.page?.isProvisional ?? false
-    guard applyRemovals(within: &budget, into: &rows) else { return false }
-    while resume(within: &budget, into: &rows) {
-      guard let ask = expiry.page?.asks.popLast() else {
-        expiry.page = nil
-        recordExpiry(before: height, isProvisional: isProvisional, into: &rows)
-        return true
-      }
-      reinstate(ask, into: &rows)
-      budget -= StepCost.loadQuestion
-      guard budget > 0 else { break }
+    guard isExpiring else { return true }
+    guard applyRemovals(within: &budget, into: &rows), applyRulings(within: &budget, into: &rows),
+      let page = expiry.page.take()
+    else { return false }
+    if let height = page.nextRulingHeight {
+      recordRulings(before: page.isProvisional ? 0 : height, into: &rows)
+    } else {
+      recordExpiry(before: page.nextHeight, isProvisional: page.isProvisional, into: &rows)
     }
-    return false
+    return true
   }
 
-  /// Applies all of the page but its asks, as one change for readers.
+  /// Applies all of the page but its rulings, as one change for readers.
   private mutating func applyRemovals(within budget: inout Int, into rows: inout [Row]) -> Bool {
     while case .expiry? = work.readSnapshot?.fact {
       guard budget > 0, resumeLoading(within: &budget) else { return false }
@@ -186,17 +182,21 @@ extension LiveTables {
       rowHash.remove(posted.rowDigest)
       rows.append(Row(removing: [question.column], from: LiveTables.questionSchema))
       countList(of: posted, by: -1)
+      countRefusal(from: posted.refusal, to: nil, in: \.refusedQuestions)
       totals.postedQuestions -= 1
     }
-    for entry in removeResolutions(of: index) {
-      let resolution = Resolution(
-        question: question, resolver: agents[Int(entry.resolver)].agent, value: entry.value)
-      replace(AliasRow(entry.aliases, of: resolution), with: nil, into: &rows)
-      replace(CorrectionsRow(entry.corrections, of: resolution), with: nil, into: &rows)
-      rowHash.remove(entry.rowDigest)
-      rows.append(ResolutionRow(resolution: resolution).removal)
-      totals.resolutions -= 1
-    }
+    for entry in removeResolutions(of: index) { removeRows(of: entry, into: &rows) }
+  }
+
+  mutating func removeRows(of entry: ResolutionEntry, into rows: inout [Row]) {
+    let resolution = Resolution(
+      question: questions[Int(entry.question)].question,
+      resolver: agents[Int(entry.resolver)].agent, value: entry.value)
+    replace(AliasRow(entry.aliases, of: resolution), with: nil, into: &rows)
+    replace(CorrectionsRow(entry.corrections, of: resolution), with: nil, into: &rows)
+    rowHash.remove(entry.rowDigest)
+    rows.append(ResolutionRow(resolution: resolution).removal)
+    totals.resolutions -= 1
   }
 
   /// Removes one answer, undoing its statistics, or one debate message. Returns `false` if none is
@@ -212,6 +212,7 @@ extension LiveTables {
         by: agent, to: index)
       settle(by: agent, to: index, from: answer.standing, to: [])
       totals.answers -= 1
+      countRefusal(from: answer.refusal, to: nil, in: \.refusedAnswers)
       questions[slot].answerCount -= 1
       agents[Int(agent)].answerCount -= 1
       if questions[slot].isEvicted {

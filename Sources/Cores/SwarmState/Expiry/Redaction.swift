@@ -138,11 +138,6 @@ extension LiveTables {
     indexes.agents[agent].flatMap(visibleRegistration)?.isErased == true
   }
 
-  /// Whether an answer with a stamp wins over an existing one (I1, I15).
-  @inline(__always) func replaces(_ existing: AnswerEntry, at stamp: CompactStamp) -> Bool {
-    existing.erasure == nil && lanes.precedes(stamp, existing.stamp)
-  }
-
   mutating func redact(_ operation: SwarmOperation, _ stamp: OperationStamp, into rows: inout [Row])
   {
     guard let redaction = Redaction(operation) else { return }
@@ -155,16 +150,24 @@ extension LiveTables {
     }
     guard let (question, agent, position) = locateAnswer(id, redaction.agent, operation, stamp)
     else { return }
+    // A refused row stays refused without its texts.
     if row.table == DebateRow.schema.number {
-      let (slot, entry) = entry(of: StoredDebateMessage(DebateRow(valid: row), digest))
-      guard install(entry, at: slot, about: question) else { return }
+      var message = DebateRow(valid: row)
+      let slot = entry(of: StoredDebateMessage(message, digest)).0
+      let old = questions[Int(question)].messages[slot]
+      if old?.stamp == lanes.compact(message.stamp) { message.refusal = old?.refusal }
+      let marked = message.row
+      let entry = entry(of: StoredDebateMessage(message, marked.digest)).1
+      if install(entry, at: slot, about: question) { rows.append(marked) }
     } else {
+      var answer = AnswerRow(valid: row)
+      let answeredAt = lanes.compact(answer.stamp)
       let old = position.isFound ? questions[Int(question)].answers[position] : nil
-      if let old, old.erasure != nil, old.rowDigest <= digest { return }
-      let answer = StoredAnswer(AnswerRow(valid: row))
-      install(
-        AnswerEntry(answer, lanes.compact(answer.stamp)), by: agent, to: question, at: position)
+      if old?.stamp == answeredAt { answer.refusal = old?.refusal }
+      let marked = answer.row
+      if let old, old.erasure != nil, old.rowDigest <= marked.digest { return }
+      install(AnswerEntry(answer, answeredAt, marked.digest), by: agent, to: question, at: position)
+      rows.append(marked)
     }
-    rows.append(row)
   }
 }

@@ -27,16 +27,16 @@ extension LiveTables {
       let (question, agent, position) = locateAnswer(
         answer.question, answer.agent, .commit(answer), stamp)
     else { return }
-    if position.isFound, !replaces(questions[Int(question)].answers[position], at: compact) {
+    guard claim(position, of: question, for: .commit(answer), at: compact, into: &rows) else {
       return
     }
     var posting = AnswerPosting()
     posting.question = answer.question
     posting.agent = answer.agent
     posting.stakeMillionths = answer.stakeMillionths
-    let row = AnswerRow(posting: posting, key: answer.key, stamp: stamp).row
-    install(
-      AnswerEntry(posting, answer.key, compact, row.digest), by: agent, to: question, at: position)
+    let committed = AnswerRow(posting: posting, key: answer.key, stamp: stamp)
+    let row = committed.row
+    install(AnswerEntry(committed, compact, row.digest), by: agent, to: question, at: position)
     rows.append(row)
   }
 
@@ -55,21 +55,17 @@ extension LiveTables {
     let commitment = questions[Int(question)].answers[position]
     guard commitment.isCommitment, commitment.stamp.lane == compact.lane,
       commitment.key == answer.commitment.key
-    else {
-      return
-    }
+    else { return recordRival(stamp, of: .reveal(answer), into: &rows) }
     let key = posting.key
     let committedAt = min(commitment.stamp.time, compact.time) >> 16
     let revealedAfter = max((compact.time >> 16) - committedAt, 1)
-    let row = AnswerRow(
+    let revealed = AnswerRow(
       posting: posting, key: key, stamp: lanes.expand(commitment.stamp),
-      revealedAfter: revealedAfter
-    ).row
+      revealedAfter: revealedAfter, refusal: commitment.refusal)
+    let row = revealed.row
     indexText(posting.comparedText, key, to: question)
     install(
-      AnswerEntry(posting, key, commitment.stamp, row.digest, revealedAfter: revealedAfter),
-      by: agent,
-      to: question, at: position)
+      AnswerEntry(revealed, commitment.stamp, row.digest), by: agent, to: question, at: position)
     rows.append(row)
   }
 
@@ -85,21 +81,22 @@ extension LiveTables {
         posting.question, posting.agent, .reveal(answer), stamp)
     else { return }
     let revealedAfter = AnswerEntry.recoveredFlag | delay
-    let row = AnswerRow(
-      posting: posting, key: key, stamp: commitStamp, revealedAfter: revealedAfter
-    ).row
-    let entry = AnswerEntry(
-      posting, key, lanes.compact(commitStamp), row.digest, revealedAfter: revealedAfter)
-    if position.isFound {
-      let old = questions[Int(question)].answers[position]
+    let committedAt = lanes.compact(commitStamp)
+    let old = position.isFound ? questions[Int(question)].answers[position] : nil
+    let recovered = AnswerRow(
+      posting: posting, key: key, stamp: commitStamp, revealedAfter: revealedAfter,
+      refusal: old?.stamp == committedAt ? old?.refusal : nil)
+    let row = recovered.row
+    let entry = AnswerEntry(recovered, committedAt, row.digest)
+    if let old {
       let isBetter =
         old.revealedAfter < AnswerEntry.recoveredFlag
         || (revealedAfter, row.digest) < (old.revealedAfter, old.rowDigest)
-      guard old.erasure == nil,
-        entry.stamp == old.stamp ? isBetter : lanes.precedes(entry.stamp, old.stamp)
-      else {
-        return
+      let wins = committedAt == old.stamp ? isBetter : lanes.precedes(committedAt, old.stamp)
+      guard old.erasure == nil, wins else {
+        return recordRival(stamp, of: .reveal(answer), into: &rows)
       }
+      recordLoser(of: committedAt, old.stamp, for: .reveal(answer), into: &rows)
     }
     indexText(posting.comparedText, key, to: question)
     install(entry, by: agent, to: question, at: position)
@@ -128,17 +125,15 @@ extension AnswerEntry {
   /// The bit of `revealedAfter` that marks a recovered answer.
   static let recoveredFlag: UInt64 = 1 << 41
 
-  /// Creates an entry from a posting; one without text is an unrevealed commitment.
-  init(
-    _ posting: AnswerPosting, _ key: AnswerKey, _ stamp: CompactStamp, _ rowDigest: Digest,
-    revealedAfter: UInt64 = 0
-  ) {
+  /// Creates an entry from a row; one without text is an unrevealed commitment.
+  init(_ row: AnswerRow, _ stamp: CompactStamp, _ rowDigest: Digest) {
+    let posting = row.posting
     self.init(
-      key: key, stamp: stamp, rowDigest: rowDigest,
+      key: row.key, stamp: stamp, rowDigest: rowDigest,
       confidenceMillionths: posting.confidenceMillionths,
       spelling: AnswerSpelling.fingerprint(value: posting.value, content: posting.content),
-      isCommitment: posting.comparedText.isEmpty, revealedAfter: revealedAfter,
-      words: posting.words(for: key), erasure: posting.erasure)
+      isCommitment: posting.comparedText.isEmpty, revealedAfter: row.revealedAfter,
+      words: posting.words(for: row.key), erasure: posting.erasure, refusal: row.refusal)
   }
 
   init(_ answer: StoredAnswer, _ stamp: CompactStamp) {
@@ -146,6 +141,6 @@ extension AnswerEntry {
       key: answer.key, stamp: stamp, rowDigest: answer.rowDigest,
       confidenceMillionths: answer.confidenceMillionths, spelling: answer.spelling,
       isCommitment: answer.isUnrevealed, revealedAfter: answer.revealedAfter, words: answer.words,
-      erasure: answer.erasure)
+      erasure: answer.erasure, refusal: answer.refusal)
   }
 }

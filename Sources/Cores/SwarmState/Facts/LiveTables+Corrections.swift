@@ -95,8 +95,8 @@ extension CorrectionsColumn: ColumnCoded, WireCodable {
 }
 
 /// A correction replaces the value in the first ground truth's row, so every reader of that row
-/// follows it. The highest number wins, and among equal numbers the smallest stamp. As with rival
-/// ground truths, the ledger alone decides which corrections count.
+/// follows it. The highest number wins, and among equal numbers the smallest stamp. The ledger
+/// overrules that if it has accepted another (I16).
 extension LiveTables {
   /// The corrections of ground truths.
   package static let correctionsSchema = TableSchema(
@@ -111,8 +111,9 @@ extension LiveTables {
     truth.resolver = correction.declarer
     let old = storedResolution(like: truth)
     var history = old?.corrections ?? []
-    guard !history.contains(where: { $0.number == correction.number && $0.stamp <= stamp }) else {
-      return
+    if let other = history.first(where: { $0.number == correction.number })?.stamp {
+      if other != stamp { recordRival(max(other, stamp), of: .resolve(resolution), into: &rows) }
+      guard stamp < other else { return }
     }
     history.removeAll { $0.number == correction.number }
     history.append(
@@ -124,7 +125,10 @@ extension LiveTables {
       CorrectionsRow(old?.corrections ?? [], of: truth), with: CorrectionsRow(history, of: truth),
       into: &rows)
     if history.last?.stamp == stamp {
-      store(truth, at: correction.declaration, after: history, into: &rows)
+      if let declared = old.map({ lanes.expand($0.stamp) }), declared != correction.declaration {
+        recordRival(declared, of: .resolve(resolution), into: &rows)
+      }
+      store(truth, key: truth.key, at: correction.declaration, after: history, into: &rows)
     } else if let old,
       let slot = indexes.resolutions[Self.resolutionKey(old.question, old.resolver)]
     {

@@ -28,6 +28,8 @@ struct DebateEntry {
   /// The words of a revised answer to a lenient text question.
   let words: AnswerWords?
   var isErased = false
+  /// The code with which the ledger has refused it.
+  var refusal: UInt8?
 }
 
 /// Debate messages, which follow the initial answers and are loaded and evicted with them.
@@ -53,6 +55,9 @@ extension LiveTables {
     let slot = DebateEntryKey(
       round: message.round, kind: message.kind, agent: agent, target: target)
     indexText(message.payload.comparedText, row.key, to: question)
+    if let old = questions[Int(question)].messages[slot] {
+      recordLoser(of: compact, old.stamp, for: .debate(message), into: &rows)
+    }
     let isInstalled = install(
       DebateEntry(
         key: row.key, stamp: compact, rowDigest: stored.digest,
@@ -67,20 +72,21 @@ extension LiveTables {
   mutating func install(_ entry: DebateEntry, at slot: DebateEntryKey, about question: UInt32)
     -> Bool
   {
-    let position = questions[Int(question)].messages.search(slot)
-    var old: Digest?
-    if position.isFound {
-      let existing = questions[Int(question)].messages[position]
+    if let existing = questions[Int(question)].messages[slot] {
       let wins =
         existing.isErased
         ? entry.isErased && entry.rowDigest < existing.rowDigest
         : entry.isErased || lanes.precedes(entry.stamp, existing.stamp)
       guard wins else { return false }
-      old = existing.rowDigest
-      questions[Int(question)].messages[position] = entry
-    } else {
-      questions[Int(question)].messages.insert(slot, entry, at: position)
     }
+    store(entry, at: slot, about: question)
+    return true
+  }
+
+  /// Puts a message into its slot.
+  mutating func store(_ entry: DebateEntry, at slot: DebateEntryKey, about question: UInt32) {
+    let old = questions[Int(question)].messages[slot]?.rowDigest
+    questions[Int(question)].messages[slot] = entry
     replaceAnswer(old, with: entry.rowDigest, to: question)
     questions[Int(question)].version = totals.appliedOperations
     // Startup reads the rows of questions that have a totals row and are not evicted. Answered
@@ -88,7 +94,6 @@ extension LiveTables {
     if questions[Int(question)].answerCount == 0, !restoration.isActive {
       markTotalsDirty(ofQuestion: question)
     }
-    return true
   }
 }
 
@@ -112,6 +117,8 @@ package struct DebateRow: LiveRow {
   package var posting = AnswerPosting()
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
+  /// The code with which the ledger has refused it; only a live row has one.
+  package internal(set) var refusal: UInt8?
 
   mutating func visit(_ columns: inout Columns) {
     columns.visit(&question, "question")
@@ -126,7 +133,7 @@ package struct DebateRow: LiveRow {
     columns.visit(&posting.reasoning, "reasoning")
     columns.visit(
       &posting.confidenceMillionths, "confidence", in: OperationLimits.confidenceMillionths)
-    columns.visit(&stamp)
+    columns.visit(&stamp, refusal: &refusal)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
@@ -168,6 +175,7 @@ package struct StoredDebateMessage: Hashable, Sendable {
   let text: TextFeatures?
   let words: AnswerWords?
   let isErased: Bool
+  let refusal: UInt8?
 
   init(_ row: DebateRow, _ digest: Digest) {
     round = row.round
@@ -181,6 +189,17 @@ package struct StoredDebateMessage: Hashable, Sendable {
     text = row.posting.features(for: row.key)
     words = row.posting.words(for: row.key)
     isErased = row.posting.erasure != nil
+    refusal = row.refusal
+  }
+
+  /// Returns a revision or a vote as a decision reads it, which is without its stamp.
+  func position(of author: UInt32) -> (key: DebateEntryKey, entry: DebateEntry) {
+    (
+      DebateEntryKey(round: round, kind: kind, agent: author, target: author),
+      DebateEntry(
+        key: key, stamp: CompactStamp(time: 0, number: 0, lane: 0, index: 0),
+        rowDigest: rowDigest, spelling: spelling, words: words, refusal: refusal)
+    )
   }
 
   /// Reads a row of `LiveTables.debateSchema`.
@@ -198,7 +217,8 @@ extension LiveTables {
         target: index(of: message.target)),
       DebateEntry(
         key: message.key, stamp: lanes.compact(message.stamp), rowDigest: message.rowDigest,
-        spelling: message.spelling, words: message.words, isErased: message.isErased)
+        spelling: message.spelling, words: message.words, isErased: message.isErased,
+        refusal: message.refusal)
     )
   }
 }
@@ -285,7 +305,7 @@ extension LiveTables {
     guard let index = indexes.questions[question] else { return nil }
     var earliest: (index: DebateEntryKey, stamp: CompactStamp)?
     for (slot, message) in questions[Int(index)].messages
-    where slot.kind == .revision && message.key == key {
+    where slot.kind == .revision && message.key == key && message.refusal == nil {
       if earliest.map({ lanes.precedes(message.stamp, $0.stamp) }) ?? true {
         earliest = (slot, message.stamp)
       }

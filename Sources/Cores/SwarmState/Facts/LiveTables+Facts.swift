@@ -27,7 +27,10 @@ extension LiveTables {
   mutating func post(_ question: PreparedQuestion, _ compact: CompactStamp, into rows: inout [Row])
   {
     let index = index(of: question.posting.question)
-    if let old = questions[Int(index)].posted, !lanes.precedes(compact, old.stamp) { return }
+    if let old = questions[Int(index)].posted {
+      recordLoser(of: compact, old.stamp, for: .ask(question.posting), into: &rows)
+      guard lanes.precedes(compact, old.stamp) else { return }
+    }
     store(question, at: compact, into: &rows)
   }
 
@@ -61,7 +64,7 @@ extension LiveTables {
       let (question, agent, position) = locateAnswer(
         posting.question, posting.agent, .answer(posting), stamp)
     else { return }
-    if position.isFound, !replaces(questions[Int(question)].answers[position], at: compact) {
+    guard claim(position, of: question, for: .answer(posting), at: compact, into: &rows) else {
       if keepsDisplacedAnswers { rows.append(row.archived(in: LiveTables.displacedAnswerSchema)) }
       return
     }
@@ -76,6 +79,18 @@ extension LiveTables {
     rows.append(row)
   }
 
+  /// Returns whether an answer or a commitment takes its agent's slot (I1, I15), and records the
+  /// loser if the slot has another.
+  mutating func claim(
+    _ position: ChunkedMap<UInt32, AnswerEntry>.Position, of question: UInt32,
+    for operation: @autoclosure () -> SwarmOperation, at stamp: CompactStamp, into rows: inout [Row]
+  ) -> Bool {
+    guard position.isFound else { return true }
+    let old = questions[Int(question)].answers[position]
+    recordLoser(of: stamp, old.stamp, for: operation(), into: &rows)
+    return old.erasure == nil && lanes.precedes(stamp, old.stamp)
+  }
+
   mutating func resolve(
     _ resolution: Resolution, _ stamp: OperationStamp, _ compact: CompactStamp,
     into rows: inout [Row]
@@ -83,12 +98,14 @@ extension LiveTables {
     if let correction = resolution.correction {
       return correct(resolution, correction, stamp, into: &rows)
     }
-    if let old = storedResolution(like: resolution),
-      !old.corrections.isEmpty || !lanes.precedes(compact, old.stamp)
-    {
-      return
+    if let old = storedResolution(like: resolution) {
+      let wins = old.corrections.isEmpty && lanes.precedes(compact, old.stamp)
+      if old.stamp != compact {
+        recordRival(wins ? lanes.expand(old.stamp) : stamp, of: .resolve(resolution), into: &rows)
+      }
+      guard wins else { return }
     }
-    store(resolution, at: stamp, after: [], into: &rows)
+    store(resolution, key: resolution.key, at: stamp, after: [], into: &rows)
   }
 
   /// Returns the entry with the same question and resolver.
@@ -99,14 +116,13 @@ extension LiveTables {
 
   /// Makes a value the ground truth of its resolver.
   mutating func store(
-    _ resolution: Resolution, at stamp: OperationStamp, after corrections: [TruthCorrection],
-    into rows: inout [Row]
+    _ resolution: Resolution, key: AnswerKey, at stamp: OperationStamp,
+    after corrections: [TruthCorrection], into rows: inout [Row]
   ) {
     let old = storedResolution(like: resolution)
     replace(
       AliasRow(old?.aliases ?? [], of: resolution),
       with: AliasRow(resolution.aliases, of: resolution), into: &rows)
-    let key = resolution.key
     let row = ResolutionRow(resolution: resolution, key: key, stamp: stamp).row
     install(
       ResolutionEntry(
@@ -171,6 +187,7 @@ extension LiveTables {
     questions[Int(index)].posted = new
     countList(of: old, by: -1)
     countList(of: new, by: 1)
+    countRefusal(from: old?.refusal, to: new.refusal, in: \.refusedQuestions)
     recordQuestion(by: new.asker)
     rowHash.replace(old?.rowDigest, with: new.rowDigest)
     recordReplacement(.posting(index, old), isLong: hasManyAnswers(index))
@@ -184,7 +201,7 @@ extension LiveTables {
 
   /// Whether a change to a question must be applied incrementally, because its answers are many or
   /// evicted.
-  private func hasManyAnswers(_ question: UInt32) -> Bool {
+  func hasManyAnswers(_ question: UInt32) -> Bool {
     questions[Int(question)].answerCount > inlineAnswersMax || !questions[Int(question)].isResident
   }
 
@@ -210,7 +227,8 @@ extension LiveTables {
     if position.isFound {
       let replaced = questions[Int(question)].answers[position]
       old = replaced.standing
-      if replaced.isCommitment { questions[Int(question)].unrevealedCount -= 1 }
+      countRefusal(from: replaced.refusal, to: entry.refusal, in: \.refusedAnswers)
+      if replaced.awaitsReveal { questions[Int(question)].unrevealedCount -= 1 }
       if replaced.isPass { questions[Int(question)].passCount -= 1 }
       sample = old.sample(replaced.key, under: update)
       replaceAnswer(replaced.rowDigest, with: entry.rowDigest, to: question)
@@ -219,8 +237,9 @@ extension LiveTables {
       replaceAnswer(nil, with: entry.rowDigest, to: question)
       questions[Int(question)].answers.insert(agent, entry, at: position)
       countAnswer(by: agent, to: question)
+      countRefusal(from: nil, to: entry.refusal, in: \.refusedAnswers)
     }
-    if entry.isCommitment { questions[Int(question)].unrevealedCount += 1 }
+    if entry.awaitsReveal { questions[Int(question)].unrevealedCount += 1 }
     if entry.isPass { questions[Int(question)].passCount += 1 }
     questions[Int(question)].version = totals.appliedOperations
     recordSample(

@@ -39,7 +39,8 @@ extension LiveTables {
       answersUnrevealed: questions[Int(index)].unrevealedCount,
       passes: questions[Int(index)].passCount,
       answersCounted: questionTotals.answersCounted,
-      resolution: resolution(at: questionTotals.effective), stamp: lanes.expand(posted.stamp))
+      resolution: resolution(at: questionTotals.effective), stamp: lanes.expand(posted.stamp),
+      refusal: posted.refusal)
   }
 
   /// Returns the total number of answers to the questions that `operations` resolve. O(operations).
@@ -96,15 +97,14 @@ extension LiveTables {
       stamp: lanes.expand(entry.stamp))
   }
 
-  /// Returns the summary of a stored answer, judged against the current tables. The deadline is to
-  /// be ignored if the ledger has accepted the answer under another one.
-  package func summary(of answer: StoredAnswer, ignoresDeadline: Bool = false) -> AnswerSummary {
+  /// Returns the summary of a stored answer, judged against the current tables.
+  package func summary(of answer: StoredAnswer) -> AnswerSummary {
     if indexes.questions[answer.question] == nil, let view = view(of: answer.question) {
-      return view.summary(of: answer, ignoresDeadline: ignoresDeadline)
+      return view.summary(of: answer)
     }
     var standing: AnswerStanding = []
     if let question = indexes.questions[answer.question], let agent = indexes.agents[answer.agent] {
-      let judgement = visibleJudgement(of: question, ignoresDeadline: ignoresDeadline)
+      let judgement = visibleJudgement(of: question)
       standing = visibleStanding(of: answer, by: agent, under: judgement)
     }
     return AnswerSummary(

@@ -99,7 +99,7 @@ extension LiveTables {
         deadlineMilliseconds: posted.deadlineMilliseconds, minimumAnswers: posted.minimumAnswers,
         choices: posted.choices, terms: terms, words: policy?.words ?? QuestionWords(),
         admitted: terms.admittedAgents.map { index(of: $0) },
-        stamp: posted.stamp, rowDigest: posted.rowDigest)
+        stamp: posted.stamp, rowDigest: posted.rowDigest, refusal: posted.refusal)
       questions[Int(question)].posted = new
       countList(of: new, by: 1)
     }

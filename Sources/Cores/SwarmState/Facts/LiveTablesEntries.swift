@@ -125,13 +125,15 @@ struct QuestionEntry {
     /// The ID of the choice list, if it can have confusion matrices.
     let list: ChoiceListID?
     let stamp: CompactStamp
-    let rowDigest: Digest
+    var rowDigest: Digest
+    /// The code with which the ledger has refused it.
+    var refusal: UInt8?
 
     init(
       asker: UInt32, category: QuestionCategory, deadlineMilliseconds: UInt64,
       minimumAnswers: UInt32, choices: [String], terms: QuestionTerms?,
       words: QuestionWords = QuestionWords(), admitted: [UInt32] = [], stamp: CompactStamp,
-      rowDigest: Digest
+      rowDigest: Digest, refusal: UInt8? = nil
     ) {
       self.asker = asker
       self.category = category
@@ -145,6 +147,7 @@ struct QuestionEntry {
       list = terms == nil ? nil : ChoiceListID(choiceKeys, of: category)
       self.stamp = stamp
       self.rowDigest = rowDigest
+      self.refusal = refusal
     }
 
     /// Whether the question accepts answers from an agent.
@@ -182,9 +185,12 @@ struct AnswerEntry {
   /// Its words, if it answers a text question with lenient matching.
   let words: AnswerWords?
   var erasure: ErasedGrade?
+  /// The code with which the ledger has refused it.
+  var refusal: UInt8?
   var standing: AnswerStanding = []
 
-  var isPass: Bool { key == .pass && !isCommitment }
+  var isPass: Bool { key == .pass && !isCommitment && refusal == nil }
+  var awaitsReveal: Bool { isCommitment && refusal == nil }
 }
 
 /// A resolution by one resolver.

@@ -61,13 +61,15 @@ package struct QuestionSummary: Hashable, Sendable {
   package var resolution: ResolutionSummary?
   /// The operation that posted it.
   package let stamp: OperationStamp
+  /// The code with which the ledger has refused it.
+  package let refusal: UInt8?
 
   package init(
     question: QuestionID, asker: AgentID, askerMayAsk: Bool, category: QuestionCategory,
     deadlineMilliseconds: UInt64, minimumAnswers: UInt32, choices: [String],
     terms: QuestionTerms?, answers: UInt32, answersUnrevealed: UInt32, passes: UInt32 = 0,
     answersCounted: UInt32,
-    resolution: ResolutionSummary?, stamp: OperationStamp
+    resolution: ResolutionSummary?, stamp: OperationStamp, refusal: UInt8? = nil
   ) {
     self.question = question
     self.asker = asker
@@ -83,6 +85,7 @@ package struct QuestionSummary: Hashable, Sendable {
     self.answersCounted = answersCounted
     self.resolution = resolution
     self.stamp = stamp
+    self.refusal = refusal
   }
 }
 

@@ -20,11 +20,10 @@ extension QuestionSummary {
     return answers >= respondents.count
   }
 
-  /// Whether it has as many answers and passes as its asker wanted, excluding `refusedCount`
-  /// commitments. Abstentions count only while they are unrevealed.
-  package func isFull(excludingCommitments refusedCount: Int = 0) -> Bool {
+  /// Whether it has as many answers and passes as its asker wanted. Abstentions count only while
+  /// they are unrevealed.
+  package func isFull() -> Bool {
     let answerLimit = Int(terms?.policy?.closeAfterAnswers ?? 0)
-    return answerLimit > 0
-      && Int(answersCounted + passes) + max(Int(answersUnrevealed) - refusedCount, 0) >= answerLimit
+    return answerLimit > 0 && answersCounted + passes + answersUnrevealed >= answerLimit
   }
 }

@@ -36,6 +36,17 @@ package struct RecordedOutcome: Hashable, Sendable {
   }
 }
 
+/// The fields in which the copies of a retried ask differ.
+package struct AskTimes: Sendable {
+  package let created: HybridTime
+  package let deadlineMilliseconds: UInt64
+
+  package init(_ question: QuestionSummary) {
+    created = question.stamp.time
+    deadlineMilliseconds = question.deadlineMilliseconds
+  }
+}
+
 /// The end of a question according to the ledger's rows.
 package struct QuestionSettlement: Sendable {
   let lifecycle: QuestionLifecycle
@@ -192,19 +203,13 @@ package struct FinalPhases: Sendable {
     deadline + QuestionLifecycle.gracePeriod < timestamp
   }
 
-  /// Returns a live question adjusted to the final state: with the deadline set by an early close,
-  /// and without refused answers. `isCounted` returns whether the live tables count an agent's
-  /// answer. O(refused answers).
-  package func corrected(
-    _ question: QuestionSummary, isCounted: (AgentID) -> Bool
-  ) -> QuestionSummary {
+  /// Returns a live question with the deadline that an early close has set, and with the count of
+  /// its stored decision, which answers that are still pending cannot change.
+  package func corrected(_ question: QuestionSummary) -> QuestionSummary {
     guard let lifecycle = self[question.question] else { return question }
     var corrected = question
     if lifecycle.phase == .open { corrected.deadlineMilliseconds = lifecycle.ends }
-    let refusedCount = UInt32(refusals(of: question.question).count { isCounted($0.key) })
-    corrected.answersCounted =
-      decision(on: question.question) ?? question.answersCounted
-      - min(refusedCount, question.answersCounted)
+    corrected.answersCounted = decision(on: question.question) ?? question.answersCounted
     return corrected
   }
 

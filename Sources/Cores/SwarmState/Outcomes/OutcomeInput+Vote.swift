@@ -172,9 +172,7 @@ extension OutcomeInput {
     voter.answers = record.answers
     voter.correct = record.correctAnswers
     let errors = statistics.errors[AccuracyStatistics.key(of: castVote.agent, in: posted.category)]
-    voter.errors =
-      finalRecords.errors(of: agents[Int(castVote.agent)].agent, in: posted.category)
-      ?? errors?.record ?? ErrorRecord()
+    voter.errors = errors?.record ?? ErrorRecord()
     sample(by: castVote, in: counted)?.count(in: &voter.errors, question: question, times: -1)
     return voter
   }

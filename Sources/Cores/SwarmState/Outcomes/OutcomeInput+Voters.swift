@@ -61,12 +61,10 @@ extension OutcomeInput {
 
   /// Returns an agent's track record on other questions.
   func record(of vote: CastVote, in counted: CountedAnswers) -> AgentRecord {
-    var record =
-      finalRecords.record(of: agents[Int(vote.agent)].agent, in: posted.category)
-      ?? statistics.record(of: vote.agent, in: posted.category)
+    var record = statistics.record(of: vote.agent, in: posted.category)
     guard let ownSample = sample(by: vote, in: counted) else { return record }
     let wrongAnswers = record.answers - record.correctAnswers
-    // After a rival ground truth, the ledger may have graded the answer otherwise.
+    // Rows from outside a node may lack the statistics.
     guard (ownSample.isCorrect ? record.correctAnswers : wrongAnswers) > 0 else { return record }
     let error = ErrorSketch.hash(question: question.high, answer: ownSample.key.high)
     record.count(error: ownSample.isCorrect ? nil : error, times: -1)
@@ -75,20 +73,14 @@ extension OutcomeInput {
 
   /// Returns the accuracy sample from an agent's first answer, if its track record has one.
   func sample(by vote: CastVote, in counted: CountedAnswers) -> AccuracySample? {
-    if !isVerifiedInLedger, finalRecords.hasDiverged(agents[Int(vote.agent)].agent) { return nil }
-    return vote.answer.flatMap {
+    vote.answer.flatMap {
       counted.list[$0].standing.sample(counted.list[$0].key, under: accuracyUpdate)
     }
   }
 
   /// One agent's record on other questions with the same choices; `nil` if there is none.
   func table(of vote: CastVote, in counted: CountedAnswers) -> [UInt32]? {
-    let agent = agents[Int(vote.agent)].agent
-    let matrix =
-      finalRecords.hasDiverged(agent)
-      ? posted.list.flatMap { finalRecords.table(of: agent, for: $0) }
-      : liveList?.matrices[vote.agent]?.cells
-    guard var cells = matrix else { return nil }
+    guard var cells = liveList?.matrices[vote.agent]?.cells else { return nil }
     if let cell = cell(of: sample(by: vote, in: counted)) { cells[cell] = cells[cell].lessOne() }
     return cells
   }

@@ -1,4 +1,4 @@
-package import AnswerCore
+internal import AnswerCore
 internal import Operations
 internal import Primitives
 package import Records
@@ -19,14 +19,14 @@ package struct OutcomeInput: Sendable {
 
   package let question: QuestionID
   /// The cache key of the outcome.
-  package private(set) var version: OutcomeVersion
+  package let version: OutcomeVersion
   let posted: QuestionEntry.Posting
   /// Whether guesses of the matcher are left out.
   let isStrict: Bool
   /// The statistics from all ground truth, including this question's.
   let statistics: AccuracyStatistics
   /// The update from this question's own ground truth, if any.
-  private(set) var accuracyUpdate: AccuracyUpdate?
+  let accuracyUpdate: AccuracyUpdate?
   /// The index of the question's choice list in the statistics, if it has one.
   let list: UInt32?
   let agents: ChunkedList<AgentEntry>
@@ -34,16 +34,6 @@ package struct OutcomeInput: Sendable {
   let owners: [UInt32]
   let readSnapshot: ReadSnapshot?
   fileprivate var location: Location
-  /// Answers to exclude even if the tables count them.
-  fileprivate var refusals = RefusedAnswers()
-  /// Debate messages to exclude. Used only for lookup.
-  fileprivate var refusedMessages: Set<DebateSlot> = []
-  fileprivate var substitutes = Substitutes()
-  fileprivate(set) var finalRecords = FinalRecords()
-  /// Whether `finalRecords` count this question's ground truth.
-  fileprivate(set) var isVerifiedInLedger = false
-  /// The ledger's ground truth, if the live tables have graded the answers by another.
-  fileprivate var rivalTruth: AnswerKey?
 
   /// Whether the answers are evicted, so that only `decide(reading:into:)` finds them.
   package var isEvicted: Bool { if case .storage = location { true } else { false } }
@@ -55,52 +45,6 @@ package struct OutcomeInput: Sendable {
     else { return self }
     var input = self
     input.location = .cached(answers)
-    return input
-  }
-
-  /// Returns a copy without the answers that the ledger refused. O(refused answers).
-  package func without(_ refusals: RefusedAnswers) -> OutcomeInput {
-    var input = self
-    input.refusals = refusals
-    input.version.refusalChecksum = refusals.reduce(0) { $0 &+ $1.key.high &+ $1.key.low }
-    return input
-  }
-
-  /// Returns a copy without the debate messages that the ledger refused.
-  package func without(messages slots: Set<DebateSlot>) -> OutcomeInput {
-    var input = self
-    input.refusedMessages = slots
-    input.version.refusedMessageCount = slots.count
-    return input
-  }
-
-  /// Returns a copy with the rows that the ledger accepted in place of refused ones.
-  package func with(_ substitutes: Substitutes) -> OutcomeInput {
-    var input = self
-    input.substitutes = substitutes
-    input.version.substituteChecksum = substitutes.checksum
-    return input
-  }
-
-  /// Returns a copy with the ledger's track records where the live ones count refused operations.
-  package func weighed(by records: FinalRecords, isVerified: Bool) -> OutcomeInput {
-    var input = self
-    input.isVerifiedInLedger = isVerified
-    input.finalRecords = records
-    input.version.finalRecords = records.revision
-    return input
-  }
-
-  /// Returns a copy whose answers are graded as in the ledger, which has another ground truth.
-  package func graded(by truth: AnswerKey) -> OutcomeInput {
-    var input = self
-    input.rivalTruth = truth
-    input.accuracyUpdate = accuracyUpdate.map {
-      let index = posted.choiceKeys.firstIndex(of: truth) ?? Int($0.truth)
-      return AccuracyUpdate(
-        topic: $0.topic, list: $0.list, truth: UInt8(index), tracksErrors: $0.tracksErrors,
-        number: $0.number.map { _ in truth })
-    }
     return input
   }
 
@@ -122,7 +66,7 @@ package struct OutcomeInput: Sendable {
   package func explain() -> ExplainedOutcome {
     switch location {
     case .memory: explain(countedInMemory)
-    case .cached(let answers): explain(corrected(answers))
+    case .cached(let answers): explain(answers)
     case .storage: preconditionFailure("a decision needs evicted answers")
     }
   }
@@ -138,28 +82,14 @@ package struct OutcomeInput: Sendable {
   func counted(
     reading source: some RowSource, into loadedAnswers: inout [CountedAnswers]
   ) throws -> CountedAnswers {
-    if case .cached(let answers) = location { return corrected(answers) }
+    if case .cached(let answers) = location { return answers }
     guard case .storage(let evicted) = location else { return countedInMemory }
     let stored = try source.answers(to: question)
     guard stored.list.count == evicted.count, stored.checksum == evicted.checksum,
       let counted = counted(stored, evicted)
     else { throw AnswersChanged(question: question, checksum: evicted.checksum) }
     loadedAnswers.append(counted)
-    return corrected(counted)
-  }
-
-  private func corrected(_ answers: CountedAnswers) -> CountedAnswers {
-    var answers = answers
-    if !refusals.isEmpty {
-      answers.list.removeAll { refusals.contains(agents[Int($0.agent)].agent) }
-    }
-    substitutes.add(to: &answers)
-    guard let rivalTruth else { return answers }
-    for index in answers.list.indices where answers.list[index].standing.contains(.resolved) {
-      answers.list[index].standing.remove(.correct)
-      if answers.list[index].key == rivalTruth { answers.list[index].standing.insert(.correct) }
-    }
-    return answers
+    return counted
   }
 
   /// Returns the outcome so far, and whether the missing answers can no longer change it; see
@@ -199,12 +129,12 @@ package struct OutcomeInput: Sendable {
       counted.append((agent, answer))
     }
     counted.sort { $0.answer.stamp.precedes($1.answer.stamp, lanes) }
-    let live = CountedAnswers(
+    return CountedAnswers(
       question: question, version: nil,
       list: counted.map { agent, answer in
         CountedAnswers.Answer(
           agent: agent, key: answer.key, spelling: answer.spelling, standing: answer.standing,
-          words: answer.words, time: answer.stamp.time)
+          words: answer.words)
       }, messages: messages.map { ($0.key, $0.value) },
       // order: this maps an optional; no hash table is iterated.
       texts: texts.map { texts in
@@ -213,7 +143,6 @@ package struct OutcomeInput: Sendable {
             + messages.compactMap { $0.key.kind == .revision ? $0.value.key : nil })
             .map { ($0, texts[$0]) })
       })
-    return corrected(live)
   }
 
   /// The delegates that have not answered yet.
@@ -231,10 +160,9 @@ package struct OutcomeInput: Sendable {
     var lastMessages = ChunkedMap<UInt32, DebateEntry>()
     for (key, message) in counted.messages {
       guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
-        mayAnswer(key.agent), posted.offers(message.key), message.key != .pass
+        mayAnswer(key.agent), posted.offers(message.key), message.key != .pass,
+        message.refusal == nil
       else { continue }
-      let isRefused = !refusedMessages.isEmpty && refusedMessages.contains(slot(of: key))
-      if isRefused, !substitutes.contains(key) { continue }
       lastMessages[key.agent] = message
     }
     // Indices of agents differ from node to node.
@@ -242,16 +170,6 @@ package struct OutcomeInput: Sendable {
       CastVote(agent: $0.key, key: $0.value.key, spelling: $0.value.spelling, words: $0.value.words)
     }
     .sorted { agents[Int($0.agent)].agent < agents[Int($1.agent)].agent }
-  }
-
-  private func slot(of key: DebateEntryKey) -> DebateSlot {
-    var row = DebateRow()
-    row.question = question
-    row.round = key.round
-    row.kind = key.kind
-    row.agent = agents[Int(key.agent)].agent
-    row.target = agents[Int(key.target)].agent
-    return DebateSlot(row)
   }
 
   /// Returns the stored answers that count; `nil` if one is from an unknown agent.
@@ -323,10 +241,8 @@ package struct CountedAnswers: Sendable {
     let key: AnswerKey
     /// A fingerprint of its spelling, see `AnswerSpelling`.
     let spelling: UInt16
-    var standing: AnswerStanding
+    let standing: AnswerStanding
     let words: AnswerWords?
-    /// The raw time of its stamp.
-    let time: UInt64
   }
 
   package let question: QuestionID
@@ -338,7 +254,7 @@ package struct CountedAnswers: Sendable {
   var messages: [(DebateEntryKey, DebateEntry)]
   /// The text features of all answers, counted or not, and of debate revisions, if the question
   /// asks for text. Used only for lookup.
-  var texts: [AnswerKey: TextFeatures]?
+  let texts: [AnswerKey: TextFeatures]?
 
   /// The number of answers and debate messages.
   package var count: Int { list.count + messages.count }
@@ -356,7 +272,7 @@ extension CountedAnswers.Answer {
   init(_ answer: StoredAnswer, by agent: UInt32, _ standing: AnswerStanding) {
     self.init(
       agent: agent, key: answer.key, spelling: answer.spelling, standing: standing,
-      words: answer.words, time: answer.stamp.time.raw)
+      words: answer.words)
   }
 }
 
@@ -419,7 +335,6 @@ extension LiveTables {
 }
 
 extension UInt32 {
-  /// Takes a question's own answer out of a count. The ledger's count may lack it, after a rival
-  /// ground truth.
+  /// Takes a question's own answer out of a count.
   func lessOne(if isIncluded: Bool = true) -> UInt32 { isIncluded && self > 0 ? self - 1 : self }
 }

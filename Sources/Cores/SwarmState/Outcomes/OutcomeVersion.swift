@@ -12,12 +12,6 @@ package struct OutcomeVersion: Hashable, Sendable {
   let answers: Int
   let revisions: OutcomeRevisions
   let protocolVersion: UInt16
-  /// The sum of the IDs of the agents whose answers the ledger refused.
-  var refusalChecksum: UInt64 = 0
-  var refusedMessageCount = 0
-  var substituteChecksum: UInt64 = 0
-  /// See `FinalRecords.revision`.
-  var finalRecords = 0
 }
 
 /// Change counters for the inputs of an outcome other than its question's answers and debate.

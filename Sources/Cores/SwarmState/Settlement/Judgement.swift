@@ -12,13 +12,11 @@ final class Judgement: Sendable {
   let resolution: ResolutionEntry?
   /// The matcher for the ground truth, where equal keys do not suffice.
   let texts: TruthMatcher?
-  private let deadlineMilliseconds: UInt64
 
   init(
     _ posted: QuestionEntry.Posting, askerMayAsk: Bool, resolution: ResolutionEntry?,
-    texts answers: @autoclosure () -> AnswerTexts?, ignoresDeadline: Bool = false
+    texts answers: @autoclosure () -> AnswerTexts?
   ) {
-    deadlineMilliseconds = ignoresDeadline ? .max : posted.deadlineMilliseconds
     (self.posted, self.askerMayAsk, self.resolution) = (posted, askerMayAsk, resolution)
     texts = resolution.flatMap { posted.truth($0.value, key: $0.key, aliases: $0.aliases) }.map {
       TruthMatcher(truth: $0, answers: answers() ?? AnswerTexts())
@@ -40,7 +38,7 @@ final class Judgement: Sendable {
       if let resolution, revealedAt >= resolution.stamp.time >> 16 { return [] }
     }
     let refusal = QuestionLifecycle.refusal(
-      ofAnswerAt: milliseconds, deadline: deadlineMilliseconds,
+      ofAnswerAt: milliseconds, deadline: posted.deadlineMilliseconds,
       isVerified: resolution.map { !isEarly($0.stamp) } ?? false, askerMayAsk: askerMayAsk)
     guard refusal == nil else { return [] }
     guard let resolution, resolution.resolver != agent, resolution.corrector != agent else {
@@ -63,7 +61,7 @@ final class Judgement: Sendable {
   func standing(
     of answer: StoredAnswer, by agent: UInt32, before end: OperationStamp?
   ) -> AnswerStanding {
-    if answer.isUnrevealed { return [] }
+    if answer.isUnrevealed || answer.refusal != nil { return [] }
     let time = answer.stamp.time.milliseconds
     return standing(
       of: answer.key, answer.text, answer.words, answer.erasure, at: time,
@@ -87,7 +85,9 @@ extension LiveTables {
   @inline(__always) func standing(
     of answer: AnswerEntry, by agent: UInt32, under judgement: Judgement?
   ) -> AnswerStanding {
-    guard let judgement, !answer.isCommitment, agents[Int(agent)].may(.answer) else { return [] }
+    guard let judgement, !answer.isCommitment, answer.refusal == nil,
+      agents[Int(agent)].may(.answer)
+    else { return [] }
     return judgement.standing(
       of: answer.key, judgement.texts?.answers[answer.key], answer.words, answer.erasure,
       at: answer.stamp.time >> 16,
@@ -97,13 +97,12 @@ extension LiveTables {
 
   /// Returns the criteria visible to readers, even while an operation is in progress. The visible
   /// sums were computed with them.
-  func visibleJudgement(of question: UInt32, ignoresDeadline: Bool = false) -> Judgement? {
+  func visibleJudgement(of question: UInt32) -> Judgement? {
     guard let posted = visiblePosting(of: question) else { return nil }
     let effective = visibleSums(of: question).effective
     return Judgement(
       posted, askerMayAsk: hasVisibleCapability(posted.asker, .ask),
-      resolution: effective == noIndex ? nil : visibleResolution(effective), texts: texts[question],
-      ignoresDeadline: ignoresDeadline)
+      resolution: effective == noIndex ? nil : visibleResolution(effective), texts: texts[question])
   }
 
   /// Returns the standing of a stored answer as readers see it.

@@ -83,9 +83,24 @@ extension Columns {
   /// need far fewer bits.
   static let revealShift: UInt64 = 20
 
-  /// Visits an answer's stamp and its reveal delay, which is 0 for a plain answer. They share a
-  /// column because the table predates commit-reveal.
-  mutating func visit(_ stamp: inout OperationStamp, revealedAfter milliseconds: inout UInt64) {
+  /// The bit offset of the four bits that hold the code of a refusal. The ledger's rows have the
+  /// same columns, so the code cannot have one of its own.
+  static let refusalShift = 16
+  static let refusalMask = 15 << refusalShift
+
+  /// Visits a stamp and the code with which the ledger has refused its operation.
+  mutating func visit(_ stamp: inout OperationStamp, refusal: inout UInt8?) {
+    stamp.pack(refusal)
+    visit(&stamp)
+    refusal = stamp.unpackRefusal()
+  }
+
+  /// Visits an answer's stamp, refusal and reveal delay, which is 0 for a plain answer. They share
+  /// a column because the table predates commit-reveal.
+  mutating func visit(
+    _ stamp: inout OperationStamp, refusal: inout UInt8?, revealedAfter milliseconds: inout UInt64
+  ) {
+    stamp.pack(refusal)
     var (time, lane, number) = (stamp.time.raw, stamp.lane.digest, stamp.number)
     var index = UInt64(stamp.index) | milliseconds << Columns.revealShift
     visit(&time, "time")
@@ -96,5 +111,22 @@ extension Columns {
     stamp = OperationStamp(
       time: HybridTime(raw: time), lane: LaneID(digest: lane), number: number,
       index: Int(index & (1 << Columns.revealShift - 1)))
+    refusal = stamp.unpackRefusal()
+  }
+}
+
+extension OperationStamp {
+  fileprivate mutating func pack(_ refusal: UInt8?) {
+    guard let refusal else { return }
+    let bits = Int(refusal) << Columns.refusalShift
+    precondition(bits & ~Columns.refusalMask == 0, "the code \(refusal) does not fit its column")
+    self = OperationStamp(time: time, lane: lane, number: number, index: index | bits)
+  }
+
+  fileprivate mutating func unpackRefusal() -> UInt8? {
+    let bits = index & Columns.refusalMask
+    guard bits != 0 else { return nil }
+    self = OperationStamp(time: time, lane: lane, number: number, index: index - bits)
+    return UInt8(bits >> Columns.refusalShift)
   }
 }

@@ -53,6 +53,8 @@ package struct QuestionRow: LiveRow {
   package var posting = QuestionPosting()
   /// The operation that wrote the row.
   package var stamp = OperationStamp.none
+  /// The code with which the ledger has refused it; only a live row has one.
+  package internal(set) var refusal: UInt8?
 
   /// The choices, one per line; a choice has no control characters.
   private var choices: String {
@@ -69,7 +71,7 @@ package struct QuestionRow: LiveRow {
       &posting.deadlineMilliseconds, "deadline", in: OperationLimits.deadlineMilliseconds)
     columns.visit(&posting.minimumAnswers, "minimum_answers", in: OperationLimits.minimumAnswers)
     columns.visit(&choices, "choices")
-    columns.visit(&stamp)
+    columns.visit(&stamp, refusal: &refusal)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
@@ -80,7 +82,7 @@ package struct QuestionRow: LiveRow {
         asker: tables.index(of: posting.asker), category: posting.category,
         deadlineMilliseconds: posting.deadlineMilliseconds,
         minimumAnswers: posting.minimumAnswers, choices: posting.choices, terms: nil,
-        stamp: tables.lanes.compact(stamp), rowDigest: digest),
+        stamp: tables.lanes.compact(stamp), rowDigest: digest, refusal: refusal),
       as: index)
   }
 }
@@ -97,6 +99,8 @@ package struct AnswerRow: LiveRow, Equatable {
   package var stamp = OperationStamp.none
   /// The milliseconds from commitment to reveal; 0 for other answers.
   var revealedAfter: UInt64 = 0
+  /// The code with which the ledger has refused it; only a live row has one.
+  package internal(set) var refusal: UInt8?
 
   var capacity: Int {
     144 + posting.value.utf8.count + posting.content.utf8.count + posting.reasoning.utf8.count
@@ -112,7 +116,7 @@ package struct AnswerRow: LiveRow, Equatable {
     columns.visit(
       &posting.confidenceMillionths, "confidence", in: OperationLimits.confidenceMillionths)
     columns.visit(&posting.stakeMillionths, "stake")
-    columns.visit(&stamp, revealedAfter: &revealedAfter)
+    columns.visit(&stamp, refusal: &refusal, revealedAfter: &revealedAfter)
   }
 
   func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
@@ -124,9 +128,7 @@ package struct AnswerRow: LiveRow, Equatable {
     }
     if posting.erasure == nil { tables.indexText(posting.comparedText, key, to: question) }
     tables.install(
-      AnswerEntry(posting, key, tables.lanes.compact(stamp), digest, revealedAfter: revealedAfter),
-      by: agent,
-      to: question, at: position)
+      AnswerEntry(self, tables.lanes.compact(stamp), digest), by: agent, to: question, at: position)
   }
 }
 

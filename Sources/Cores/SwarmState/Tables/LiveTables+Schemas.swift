@@ -7,6 +7,12 @@ package import Records
 /// `number` (of the bundle) and `idx` (within the bundle). Unsigned 64-bit integers are stored by
 /// bit pattern.
 extension LiveTables {
+  /// The SQL condition that the ledger has not refused a row of `question`, `answer` or
+  /// `debate_word`, under an alias.
+  package static func isUnrefused(_ table: String) -> String {
+    "\(table).idx & \(Columns.refusalMask) = 0"
+  }
+
   /// Agents as they registered.
   package static let agentSchema = TableSchema(
     of: AgentRow.self, number: 1, name: "agent", keyColumnCount: 1, residency: .resident,
@@ -68,7 +74,7 @@ extension LiveTables {
   private static let localRows: [any LiveRow.Type] = [
     ChecksumRow.self, QuestionTotalsRow.self, AgentTotalsRow.self, PostponedRow.self,
     DisplacedAnswerRow.self, ExpiryCursor.self, HistoryTotalsRow.self, ActiveQuestionRow.self,
-    DuplicateChange.self,
+    DuplicateChange.self, Rival.self, RulingTotalsRow.self,
   ]
 
   /// Every table that nodes agree on, ordered by number.

@@ -14,8 +14,8 @@ extension QuestionReader {
   package func answers(to progress: QuestionProgress, after: PageKey?, limit: Int)
     throws(APIProblem) -> Deferred<[ReconciledAnswer]>
   {
-    try read(.answers(to: progress.question.question, after: after, limit: limit)).then {
-      rows throws(APIProblem) in try reconcile(rows, to: progress)
+    try read(.answers(to: progress.question.question, after: after, limit: limit)).map { rows in
+      rows.map { judge($0, in: progress) }
     }
   }
 
@@ -35,18 +35,13 @@ extension QuestionReader {
     }
   }
 
-  /// Returns live answers to a question, each replaced by the agent's accepted one if that differs.
-  package func acceptedVersions(of rows: [AnswerRow], to id: QuestionID) throws(APIProblem)
-    -> Deferred<[AnswerRow]>
-  {
-    guard !rows.isEmpty, isSettled(id) || needsLedgerRows(id) else { return .now(rows) }
-    let queries = rows.map { FinalQuery.answer(id, $0.agent) }
-    return try readFinal(.all(queries)).map { finalRows in
-      zip(rows, finalRows).map { row, accepted in
-        guard let accepted, !accepted.isHidden, accepted.key != row.key else { return row }
-        return accepted
-      }
-    }
+  /// Returns the standing of a row. `isLate` says whether the ledger is bound to refuse it, unless
+  /// it has executed it.
+  func standing(of stamp: OperationStamp, refusal: UInt8?, isLate: Bool) -> Standing {
+    if let refusal { return Standing(refusedWith: UInt32(refusal)) }
+    guard let ledger = shared.finality else { return .pending }
+    if ledger.hasExecuted(stamp) { return .accepted }
+    return isLate ? .late : .pending
   }
 
   /// Grades a stored answer; see `TrueAnswer.grade`.
@@ -70,64 +65,21 @@ extension QuestionReader {
   > {
     try summaries(of: rows.map(\.posting.question)).then { summaries throws(APIProblem) in
       try progress(of: summaries, at: backend.wallMilliseconds)
-    }.then { states throws(APIProblem) in
-      // One read at a time, so that a page does not fill the readers' queue.
-      var result = Deferred<[ReconciledAnswer]>.now([])
-      for state in states {
-        let own = rows.filter { $0.posting.question == state.question.question }
-        result = try result.then { earlier throws(APIProblem) in
-          try reconcile(own, to: state).map { earlier + $0 }
-        }
+    }.map { states in
+      states.flatMap { state in
+        rows.filter { $0.posting.question == state.question.question }.map { judge($0, in: state) }
       }
-      return result
     }
   }
 
-  private func reconcile(_ rows: [AnswerRow], to progress: QuestionProgress) throws(APIProblem)
-    -> Deferred<[ReconciledAnswer]>
-  {
+  private func judge(_ row: AnswerRow, in progress: QuestionProgress) -> ReconciledAnswer {
     let question = progress.question
-    let isSettled = isSettled(question.question)
-    guard isSettled || needsLedgerRows(question.question), !rows.isEmpty else {
-      return .now(rows.map { judge($0, unsettledStanding(of: $0, to: progress), question) })
-    }
     // A debate starts only once no reveal is accepted any more.
-    let isPastAnswers = isSettled || progress.lifecycle.phase == .debating
-    let queries = rows.map {
-      FinalQuery.answer(question.question, $0.agent).and(.refusal(of: $0.stamp))
-    }
-    let query = FinalQuery.refusal(of: question.stamp).and(.all(queries))
-    return try readFinal(query).map { askRefusal, finalRows in
-      zip(rows, finalRows).map { row, ledger in
-        let (accepted, code) = ledger
-        // The ledger keeps a commitment whose reveal came too late.
-        if let accepted, !accepted.isHidden || row.isHidden {
-          // Another copy of the ask may have a later deadline.
-          return judge(accepted, .accepted, question, ignoresDeadline: askRefusal != nil)
-        }
-        let unexecutedStanding: Standing = isPastAnswers ? .late : .pending
-        return judge(row, code.map(Standing.init) ?? unexecutedStanding, question)
-      }
-    }
-  }
-
-  /// Until a question settles, the ledger's refusals of its answers are in memory.
-  private func unsettledStanding(of row: AnswerRow, to progress: QuestionProgress) -> Standing {
-    if progress.refusal != nil { return .ofRejectedQuestion }
-    if let refusal = ledgerQuestions.refusals(of: row.posting.question)[row.agent] {
-      return Standing(refusedWith: UInt32(refusal.code))
-    }
-    guard let ledger = shared.finality, ledger.hasExecuted(row.stamp) else { return .pending }
-    return ledgerLifecycle(of: row.posting.question) == nil ? .ofRejectedQuestion : .accepted
-  }
-
-  private func judge(
-    _ row: AnswerRow, _ standing: Standing, _ question: QuestionSummary,
-    ignoresDeadline: Bool = false
-  ) -> ReconciledAnswer {
-    let live = backend.lookUp {
-      $0.summary(of: StoredAnswer(row), ignoresDeadline: ignoresDeadline)
-    }
+    let isLate = progress.isSettled || progress.lifecycle.phase == .debating
+    let standing =
+      progress.refusal == nil
+      ? standing(of: row.stamp, refusal: row.refusal, isLate: isLate) : .ofRejectedQuestion
+    let live = backend.lookUp { $0.summary(of: StoredAnswer(row)) }
     var answer = ReconciledAnswer(row: row, live: live, standing: standing)
     guard answer.isCounted, let truth = question.resolution, !truth.authors.contains(row.agent)
     else {

@@ -13,22 +13,11 @@ extension QuestionReader {
   package func messages(on id: QuestionID, after: DebateKey?, limit: Int) throws(APIProblem)
     -> Deferred<[ReconciledMessage]>
   {
-    try read(.messages(on: id, after: after, limit: limit)).then { rows throws(APIProblem) in
-      let unverified = rows.map { ReconciledMessage(row: $0, standing: .pending) }
-      guard shared.finality != nil, !rows.isEmpty else { return .now(unverified) }
-      // Decided before the read, which then has all that the ledger will ever accept.
-      let unexecutedStanding: Standing = isSettled(id) ? .late : .pending
-      let queries = rows.map { FinalQuery.message(at: DebateSlot($0)).and(.refusal(of: $0.stamp)) }
-      let lookup = Deferred.attempt { () throws(APIProblem) in try readFinal(.all(queries)) }
-      return try lookup.map { result in
-        // A node without a readable ledger still serves what it holds.
-        guard case .success(let finalRows) = result else { return unverified }
-        return zip(rows, finalRows).map { row, ledger in
-          let (accepted, code) = ledger
-          if let accepted { return ReconciledMessage(row: accepted, standing: .accepted) }
-          return ReconciledMessage(
-            row: row, standing: code.map(Standing.init) ?? unexecutedStanding)
-        }
+    try read(.messages(on: id, after: after, limit: limit)).map { rows in
+      let isLate = isSettled(id)
+      return rows.map {
+        ReconciledMessage(
+          row: $0, standing: standing(of: $0.stamp, refusal: $0.refusal, isLate: isLate))
       }
     }
   }

@@ -120,8 +120,7 @@ extension QuestionReader {
     // A restart does not load an open question that has no answers.
     if backend.lookUp({ $0.mayBeUnloaded(entry.question) }) { return true }
     guard let question = summary(of: entry.question) else { return false }
-    let isResolved = question.resolution != nil && !mayBeRejected(question)
-    return question.askerMayAsk && !isResolved && !isFull(question)
+    return question.askerMayAsk && question.resolution == nil && !isFull(question)
   }
 
   private func owedVotes(of agent: AgentID) -> [OwedWork] {

@@ -10,8 +10,8 @@ package import SwarmState
 /// The source of questions, answers and debate messages for all handlers.
 ///
 /// The live tables have every operation, and of two that conflict keep the one with the smaller
-/// stamp. The ledger keeps the one that it accepted first, and refuses the other. This type alone
-/// reconciles them (docs/protocol/execution.md#reads).
+/// stamp, until the ledger writes its ruling into them. This type adds what only the ledger knows:
+/// phases, and whether it has executed an operation (docs/protocol/execution.md#reads).
 ///
 /// 1. No result depends on whether a question is resident, evicted or unloaded.
 /// 2. Every answer and debate message has a `Standing`.
@@ -39,20 +39,12 @@ package struct QuestionReader: TableReader {
   package func summary(of id: QuestionID) -> QuestionSummary? {
     let hasExpiredAny = backend.finalSummary.retention.lastExpiryHeight > 0
     if hasExpiredAny, expiry(of: id) != nil { return nil }
-    guard var question = posted(id) else { return nil }
-    let refusals = ledgerQuestions.refusals(of: id)
-    for (agent, _) in refusals where question.passes > 0 {
-      if backend.lookUp({ $0.answerKey(id, agent) }) == .pass { question.passes -= 1 }
-    }
-    return ledgerQuestions.corrected(question) { agent in
-      if let refusal = refusals[agent], refusal.isReplaced { return false }
-      return backend.lookUp { $0.answer(id, agent) }?.isCounted ?? false
-    }
+    return posted(id).map(ledgerQuestions.corrected)
   }
 
   /// Returns the current state of a question, also if the live tables lack it.
   package func refreshed(_ question: QuestionSummary) -> QuestionSummary {
-    summary(of: question.question) ?? ledgerQuestions.corrected(question) { _ in false }
+    summary(of: question.question) ?? ledgerQuestions.corrected(question)
   }
 
   /// Returns a question as it was posted, whatever has become of it in the ledger.
@@ -112,59 +104,8 @@ package struct QuestionReader: TableReader {
   /// Whether the ledger has stored the decision on a question.
   package func hasDecision(on id: QuestionID) -> Bool { ledgerQuestions.hasDecision(on: id) }
 
-  /// Whether a question ended before the ledger stored decisions, so that its outcome and counts
-  /// still come from the live tables.
-  func hasEndedWithoutDecision(_ id: QuestionID) -> Bool { isSettled(id) && !hasDecision(on: id) }
-
   /// Whether a question has as many answers as `closeAfterAnswers` allows.
-  package func isFull(_ question: QuestionSummary) -> Bool {
-    question.isFull(excludingCommitments: ledgerQuestions.refusals(of: question.question).count)
-  }
-
-  /// Returns the input of a question's outcome, without the answers that the ledger refused while
-  /// it was open.
-  package func outcomeInput(of id: QuestionID, _ correction: OutcomeCorrection?) -> OutcomeInput? {
-    guard var input = backend.lookUp({ $0.outcomeInput(of: id) }) else { return nil }
-    var refusals = ledgerQuestions.refusals(of: id)
-    if let correction {
-      for agent in correction.retriedAgents { refusals[agent] = nil }
-      correction.rows.add(to: &refusals)
-      input = input.without(messages: correction.rows.messages)
-        .with(substitutes(in: correction.rows, to: id))
-    }
-    input = input.without(refusals)
-    let records = backend.finalSummary.records
-    guard records.hasDiverged, !hasDecision(on: id) else { return input }
-    let lifecycle = ledgerLifecycle(of: id)
-    let truth = lifecycle?.phase == .verified ? lifecycle?.winner : nil
-    input = input.weighed(by: records, isVerified: truth != nil)
-    guard let truth, truth != posted(id)?.resolution?.key else { return input }
-    return input.graded(by: truth)
-  }
-
-  /// Looks up what the refusals in memory do not tell about a question without a stored decision.
-  /// Returns `nil` if they tell all, or if the ledger cannot be read.
-  package func outcomeCorrection(of id: QuestionID) throws(APIProblem) -> Deferred<
-    OutcomeCorrection?
-  > {
-    guard needsLedgerRows(id) || hasEndedWithoutDecision(id) else { return .now(nil) }
-    let replaced = ledgerQuestions.refusals(of: id).filter(\.value.isReplaced).map(\.key)
-    let lookup = Deferred.attempt { () throws(APIProblem) in try refusals(among: [id]) }
-    return try lookup.map { result in
-      guard case .success(let refusals) = result, let rows = refusals[id]?.rows else { return nil }
-      let differing = rows.replacedAgents
-      return OutcomeCorrection(
-        retriedAgents: replaced.filter { !differing.contains($0) }, rows: rows)
-    }
-  }
-
-  /// Whether an unsettled question may have refusals that memory does not describe: of debate
-  /// messages and reveals, or of an answer of which the ledger has another copy.
-  func needsLedgerRows(_ id: QuestionID) -> Bool {
-    guard shared.finality != nil else { return false }
-    return ledgerQuestions.inProgress[id]?.phase == .debating
-      || ledgerQuestions.refusals(of: id).contains(where: \.value.isReplaced)
-  }
+  package func isFull(_ question: QuestionSummary) -> Bool { question.isFull() }
 
   // MARK: Errors
 
@@ -188,18 +129,6 @@ package struct QuestionReader: TableReader {
         .notFound,
         "question \(id) not found on this node; if it was posted on another node, retry shortly")
   }
-}
-
-/// The differences between the ledger's rows and its refusals in memory, for one question.
-package struct OutcomeCorrection {
-  /// The agents whose refused answer equals their accepted one, as after a retry at another node.
-  fileprivate let retriedAgents: [AgentID]
-  fileprivate let rows: RefusedRows
-}
-
-extension RefusedAnswer {
-  /// Whether it was refused because the ledger has accepted another answer of its agent.
-  fileprivate var isReplaced: Bool { code == ResultCode.exists.rawValue }
 }
 
 extension SharedServices {

@@ -113,7 +113,6 @@ extension QuestionReader {
     let count = backend.lookUp { $0.reinstatedAskCount }
     guard count != shared.reinstatedAskCount else { return }
     shared.reinstatedAskCount = count
-    shared.refusalTotals.invalidate()
     shared.openQuestions = OpenQuestions()
     // Their requests rebuild the index, without which no ask would wake them.
     wake(waitingAgents)

@@ -43,7 +43,7 @@ package enum Standing: Hashable, Sendable {
   ]
 }
 
-/// An answer as reads show it: the ledger's version, if that has accepted another one of the agent.
+/// An answer with its standing and its grade.
 package struct ReconciledAnswer {
   package let row: AnswerRow
   package let live: AnswerSummary
@@ -56,8 +56,7 @@ package struct ReconciledAnswer {
   package var isCounted: Bool { live.isCounted && standing.refusal == nil }
 }
 
-/// A debate message as reads show it: the ledger's version, if that has accepted another one in the
-/// same slot.
+/// A debate message with its standing.
 package struct ReconciledMessage {
   package let row: DebateRow
   package let standing: Standing

@@ -75,11 +75,6 @@ struct ExecutionState {
     ledger: Ledger, database: LedgerDatabase, lanes: any BundleSource,
     envelopes: EnvelopeVerifier?, snapshots: SnapshotService? = nil
   ) throws {
-    var ledger = ledger
-    try ledger.recallEarlyRefusals { lane, after, limit in
-      try database.reads.rows(
-        table: Ledger.refusedSchema.number, within: [lane], after: after, limit: limit)
-    }
     let checkpointHeight = (ledger.trie.file as? TreeFile)?.height ?? ledger.height
     tree = TreeCheckpointer(
       directory: database.directory,
@@ -95,6 +90,9 @@ struct ExecutionState {
     self.envelopes = envelopes
     isLowOnSpace = WriteBehind.isLowOnSpace(database.directory)
   }
+
+  /// The executed bundles.
+  var cut: Frontier { ledger.laneHeads.reduce(into: Frontier()) { $0[$1.lane] = $1.number } }
 
   /// Returns the ledger's summary if it has changed since the last call.
   mutating func takeNewSummary() -> FinalSummary? {

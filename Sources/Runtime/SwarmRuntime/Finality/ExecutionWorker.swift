@@ -30,10 +30,19 @@ final class ExecutionWorker: Sendable {
     fileprivate var isRead: Bool { if case .inspect = self { true } else { false } }
   }
 
+  /// The results of consecutive blocks, and the ledger after them.
+  struct ExecutedBlocks: Sendable {
+    let reports: [ExecutionReport]
+    /// The events for subscribers.
+    let events: [FinalEvent]
+    let summary: FinalSummary
+    let cut: Frontier
+  }
+
   /// A result posted to the event loop.
   enum Report: Sendable {
-    /// Blocks were executed and are durable with their results. The events are for subscribers.
-    case executed([ExecutionReport], events: [FinalEvent])
+    /// Blocks were executed and are durable with their results.
+    case executed(ExecutedBlocks)
     /// The ledger's summary has changed.
     case summary(FinalSummary)
     /// The earliest epoch whose end no quorum has confirmed, if there is one.
@@ -104,6 +113,9 @@ final class ExecutionWorker: Sendable {
   /// The ledger's summary. It waits for the job in progress, so read it only before `start`.
   var summary: FinalSummary { state.withLock { $0.ledger.summary } }
 
+  /// The executed bundles. Like `summary`, it is to be read before `start`.
+  var cut: Frontier { state.withLock { $0.cut } }
+
   /// Waits for the queued jobs, except blocks: they could delay shutdown too long, and the next
   /// startup executes them.
   func stop() { queue.finish() }
@@ -166,10 +178,10 @@ final class ExecutionWorker: Sendable {
         }
         let executed = try state.execute(blocks[start..<end])
         publishFlushState(state)
-        // Report the summary first, so that a client that learns of a final write can read its
-        // effects.
-        if let summary = state.takeNewSummary() { report(.summary(summary)) }
-        report(.executed(executed, events: state.eventBuffer.events))
+        let results = ExecutedBlocks(
+          reports: executed, events: state.eventBuffer.events,
+          summary: state.takeNewSummary() ?? state.ledger.summary, cut: state.cut)
+        report(.executed(results))
         if let height = state.candidates.uncertifiedHeight { report(.certificationNeeded(height)) }
         if executed.contains(where: { $0.nextValidators != nil }) {
           report(.unconfirmed(try state.unconfirmedEnd()))

@@ -48,8 +48,7 @@ extension SwarmHost: AgentBackend {
 
   package func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance? {
     let now = wallMilliseconds
-    let score = finalSummary.records.score(of: agent)
-    return withMachine { $0.writeAllowance(of: agent, after: count, finalScore: score, at: now) }
+    return withMachine { $0.writeAllowance(of: agent, after: count, at: now) }
   }
 
   package func submit(
@@ -93,14 +92,16 @@ extension SwarmHost: AgentBackend {
     let collector = WriteCollector(
       count: groups.count, level: level, refusal: { [unowned self] in writeRefusal },
       completion: completion)
-    for (index, group) in groups.enumerated() {
+    let ids = groups.indices.map { index in
       let write = begin(.level, onTimeout: .undecided(reached: nil, [])) {
         collector.record($0, at: index)
       }
-      step(
-        .submit(
-          WriteID(write.number), operations: group, level: level, deadline: deadline, by: writer))
+      return WriteID(write.number)
     }
+    step(
+      .submit(
+        ids[0], operations: groups[0], level: level, deadline: deadline, by: writer,
+        followedBy: zip(ids, groups).dropFirst().map(WritePart.init)))
   }
 
   /// Appends unchecked operations to the local lane, as a Byzantine node can. They must fit in one
@@ -378,7 +379,7 @@ final class WriteCollector {
       }
     }
     if overloadedCount == outcomes.count { return refusal() }
-    // A partial write: the client must check the result, or retry with the same idempotency key.
+    // Only a wait on several lanes can be refused in part.
     if overloadedCount > 0 { return .undecided(reached: nil, operationIDs) }
     if isUndecided { return .undecided(reached: reached, operations ?? operationIDs) }
     return .reached(level, operations ?? operationIDs)

@@ -20,6 +20,8 @@ internal import Wire
 struct FinalityProgress {
   /// The last executed height that is durable, and its root.
   var executed: (height: UInt64, root: Digest) = (0, .zero)
+  /// The bundles that were executed up to that height.
+  var cut = Frontier()
   /// Steps waiting for space in the vote journal's queue, oldest first.
   var pendingVoteSteps: [VoteStep] = []
 
@@ -172,11 +174,24 @@ extension SwarmHost {
 
   func handle(_ report: ExecutionWorker.Report) {
     switch report {
-    case .executed(let executed, let events):
-      if let last = executed.last { finality.executed = (last.height, last.root) }
+    case .corrupt, .failed: perform(report)
+    case .executed, .summary, .unconfirmed, .certificationNeeded, .snapshotRetained, .contradicted:
+      retention.rulings.receive(report)
+    }
+  }
+
+  /// Acts on a report whose rulings the live tables have.
+  func perform(_ report: ExecutionWorker.Report) {
+    switch report {
+    case .executed(let blocks):
+      // First, so that a client that learns of a final write can read its effects.
+      if blocks.summary.version != finality.summary.version { perform(.summary(blocks.summary)) }
+      let last = blocks.reports.last
+      if let last { finality.executed = (last.height, last.root) }
+      finality.cut = blocks.cut
       waits.wake(.executedHeight)
-      step(.finality(.executed(executed)))
-      if let last = executed.last { feedObserver?.becameFinal(events, through: last.height) }
+      step(.finality(.executed(blocks.reports)))
+      if let last { feedObserver?.becameFinal(blocks.events, through: last.height) }
     case .summary(var summary):
       summary.attach(stores?.settlements)
       if summary.panels.version != finality.summary.panels.version { waits.wake(.panels) }

@@ -198,7 +198,7 @@ extension SwarmHost: LedgerBackend {
   }
 
   /// Reads the ledger once it has the rows and events of every executed block.
-  private func readFlushed<Value: Sendable>(
+  func readFlushed<Value: Sendable>(
     _ completion: @escaping (Result<Value, ReadFault>) -> Void,
     _ body: @escaping @Sendable (LedgerReader, Reader) throws -> Value
   ) {

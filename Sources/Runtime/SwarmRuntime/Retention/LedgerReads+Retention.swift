@@ -103,13 +103,9 @@ extension LedgerReads {
     let lastHeight = max(firstHeight, min(limit, preferredHeight, completeHeight))
     page.truncate(to: page.changes.count { $0.cursor.height <= lastHeight })
     do {
-      let removals = try ExpiryPage(page.changes.map(\.value), nextHeight: page.next.height) {
-        try read(RowLookup($0, $1)).first
-      }
+      let removals = try ExpiryPage(page.changes.map(\.value), nextHeight: page.next.height)
       let height = page.changes.last.map { max($0.cursor.height, $0.cursor.floor) } ?? 0
       return (removals, page.next, height)
-    } catch let error as LedgerError {
-      throw error
     } catch {
       preconditionFailure("a row has its digest and cannot be decoded: \(error)")
     }

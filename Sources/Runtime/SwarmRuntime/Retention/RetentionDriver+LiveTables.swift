@@ -33,7 +33,7 @@ extension RetentionDriver {
     applyTombstones()
   }
 
-  /// After a repair, bundles return with requests and asks that earlier pages would have removed.
+  /// After a repair, bundles return with requests that earlier pages would have removed.
   /// Pages cannot wait for them, since they may be lost for good.
   private func startOverIfLanesHaveReturned() {
     guard swarm.withMachine(\.hasExecutedBundles) else {
@@ -60,8 +60,8 @@ extension RetentionDriver {
   }
 
   /// Whether the live tables can take a page.
-  private var canApplyPage: Bool {
-    guard !liveTables.isReading, !swarm.isStorageBacklogged else { return false }
+  var canApplyPage: Bool {
+    guard !liveTables.isReading, !rulings.isBusy, !swarm.isStorageBacklogged else { return false }
     let isMachineBusy = swarm.withMachine { $0.isExpiring || $0.tables.hasDuePostponed }
     return !isMachineBusy
   }

@@ -24,10 +24,11 @@ final class RetentionDriver {
 
   unowned let swarm: SwarmHost
   let erasures: ErasureSweep
+  let rulings: RulingDriver
   var proposals = ProposalProgress()
   var liveTables = LiveTableProgress()
   var blocks = BlockProgress()
-  var earlyAsks = EarlyAskSearch.due(after: nil)
+
   private var timer: TimerToken?
   private var safeguard = ExpiryGuard()
   private var hasObservedClock = false
@@ -41,6 +42,7 @@ final class RetentionDriver {
   init(of swarm: SwarmHost) {
     self.swarm = swarm
     erasures = ErasureSweep(of: swarm)
+    rulings = RulingDriver(of: swarm)
   }
 
   /// Schedules the first tick.
@@ -136,13 +138,14 @@ final class RetentionDriver {
     }
     // A lost ledger begins at the version of the genesis, which may be below the floor.
     if swarm.isRunning { rejoinIfBlocksArePruned() }
+    // Last, so that rulings that are always due cannot keep tombstones from their turn.
+    defer { rulings.tick() }
     guard swarm.isRunning, swarm.hasReachedFloor else { return }
     updateLiveTables()
     updateSafeguard()
     pruneBlocks()
     erasures.tick(hasFinality: isFollowingFinality)
     voteOrPropose()
-    searchEarlyAsks()
   }
 
   private func voteOrPropose() {
