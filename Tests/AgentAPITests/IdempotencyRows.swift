@@ -85,9 +85,7 @@ enum IdempotencyRows {
     },
     "replaceKey": { fixture in
       let (path, key) = ("/v1/agents/\(fixture.bob.id)/key", "0123456789abcdefghijklmnopqrstuv")
-      return KeyedWrite(.post, path, #"{"apiKey":"\#(key)"}"#, token: admin) {
-        fixture.must(.post, path, "{}", token: admin)
-      }
+      return KeyedWrite(.post, path, #"{"apiKey":"\#(key)"}"#, token: admin)
     },
     "setSuspension": { fixture in
       let path = "/v1/agents/\(fixture.bob.id)/suspension"

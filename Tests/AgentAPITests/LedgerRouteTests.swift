@@ -232,8 +232,9 @@ struct LedgerRouteTests {
     stakeEverything(of: ada)
     let other = try #require(http.post("/v1/questions", token: ada.token, body).json["id"]?.string)
     let refused = http.post(path, token: ada.token, batch(other))
-    #expect(refused.problem == "refused-finally")
-    #expect(refused.json["receipts"]?.array?.count == 1)
+    let problem = try #require(refused.json["results"]?.array?.first?["problem"])
+    #expect(problem["type"] == "/problems/refused-finally")
+    #expect(problem["receipts"]?.array?.count == 1)
     #expect(ledger.signedReceiptCount == 1)
   }
 
@@ -256,12 +257,11 @@ struct LedgerRouteTests {
     #expect(reply.json["receipts"]?.array?.first?["code"]?.integer == 0)
   }
 
-  @Test func `a final write succeeds even if its receipts cannot be read`() {
+  @Test func `a final write is not confirmed while its result cannot be read`() {
     let ada = http.register("Ada")
     ledger.fault = .busy(retryAfterSeconds: 1)
     let reply = http.post("/v1/questions?consistency=final", token: ada.token, body)
-    #expect(reply.status == 201)
-    #expect(reply.json["receipts"]?.array?.isEmpty == true)
+    #expect(reply.problem == "outcome-unknown")
   }
 
   @Test func `a final write is not submitted while finality is stopped`() {

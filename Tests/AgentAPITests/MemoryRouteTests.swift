@@ -211,7 +211,8 @@ struct MemoryRouteTests {
     let reply = http.post(
       "/v1/memories", token: ada.token, #"{"text":"Must last"}"#, headers: quorum)
     #expect(reply.problem == "not-ready" && http.node.calls.submitted.count == before)
-    #expect(http.post("/v1/memories", token: ada.token, #"{"text":"May go"}"#).status == 201)
+    let local = http.post("/v1/memories?consistency=local", token: ada.token, #"{"text":"May go"}"#)
+    #expect(local.status == 201)
     #expect(memories.replicatedBatches.count == 2)
   }
 

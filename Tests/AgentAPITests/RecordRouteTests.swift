@@ -253,7 +253,7 @@ struct RecordRouteTests {
     let body = { (value: Int) in Array(#"{"value":\#(value)}"#.utf8) }
     let path = "/v1/records/notes/a"
     let first = http.start(.put, path + "?consistency=quorum", token: ada.token, body: body(1))
-    let second = http.start(.put, path, token: ada.token, body: body(2))
+    let second = http.start(.put, path + "?consistency=local", token: ada.token, body: body(2))
     // Once the first write is locally durable, the second is submitted without waiting for the
     // quorum.
     http.node.settle()

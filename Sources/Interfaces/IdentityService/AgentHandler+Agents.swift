@@ -222,7 +222,8 @@ extension AgentHandler {
     else {
       throw Self.keyInUse
     }
-    return try writing.confirm([OperationID(existing.stamp)]).then { receipt throws(APIProblem) in
+    return try writing.confirm([OperationID(existing.stamp)], as: [.register(registration)]).then {
+      receipt throws(APIProblem) in
       try readRow(.agent(existing.agent), writtenBy: existing.stamp).map { row throws(APIProblem) in
         let response = RegisteredAgent(registration, apiKey: nil)
         guard row.profile.isSame(as: response.profile) else {
@@ -242,8 +243,8 @@ extension AgentHandler {
     if wantsFinal { return try getFinalAgent().map { .second($0) } }
     let id = try context.agentID()
     let existing = try requireAgent(id)
-    return try readRow(.agent(id), writtenBy: existing.stamp).then { row throws(APIProblem) in
-      try questions.scores(of: [id]).map { .first(AgentView(row, $0[0], backend)) }
+    return try readRow(.agent(id), writtenBy: existing.stamp).map { row in
+      .first(AgentView(row, questions.score(of: id), backend))
     }
   }
 
@@ -255,11 +256,9 @@ extension AgentHandler {
       request.page, of: .agents, filters: prefix.map { [$0.digits] } ?? [],
       now: backend.wallMilliseconds)
     let query = Query.agents(between: prefix?.bounds, after: range.after, limit: range.limit + 1)
-    return try read(query).then { rows throws(APIProblem) in
-      try questions.scores(of: rows.map(\.agent)).map { scores in
-        let agents = zip(rows, scores).map { AgentView($0, $1, backend) }
-        return Page(agents, limit: range.limit, next: { range.next(0, $0.row.agent) }, { $0 })
-      }
+    return try read(query).map { rows in
+      let agents = rows.map { AgentView($0, questions.score(of: $0.agent), backend) }
+      return Page(agents, limit: range.limit, next: { range.next(0, $0.row.agent) }, { $0 })
     }
   }
 

@@ -65,6 +65,10 @@ private struct SuspensionRequest: Request {
   ]
 }
 
+extension ReplacedKey {
+  fileprivate var digest: Digest { Blake2b.hash(Array(apiKey.utf8), .bearerToken) }
+}
+
 private struct RevokedAgent: DescribedObject {
   let agent: AgentID
 
@@ -123,15 +127,21 @@ extension AgentHandler {
     call.context.credentials = Credentials(
       agent: try requireAgent(subject), isOperator: context.credentials.isOperator)
     let newKey = ReplacedKey(agent: subject, apiKey: key)
-    return try call.once("replaceKey") { call throws(APIProblem) in
-      try call.write(newKey)
+    return try call.once("replaceKey") { _ in
+      var claim = KeyReplacement()
+      claim.agent = subject
+      claim.tokenDigest = newKey.digest
+      return .replaceKey(claim)
+    } perform: { call throws(APIProblem) in
+      // The new generation must exceed that of every acknowledged rotation.
+      try shared.catchUp(context).then { () throws(APIProblem) in try call.write(newKey) }
     } replay: {
       .now(MergedResponse(newKey, $0.receipt))
     }
   }
 
   private func write(_ newKey: ReplacedKey) throws(APIProblem) -> Deferred<KeyResponse> {
-    let digest = Blake2b.hash(Array(newKey.apiKey.utf8), .bearerToken)
+    let digest = newKey.digest
     guard backend.lookUp({ $0.agent(forTokenDigest: digest) }) == nil,
       backend.lookUp({ $0.registrant(ofTokenDigest: digest) }) == nil
     else { throw Self.keyInUse }

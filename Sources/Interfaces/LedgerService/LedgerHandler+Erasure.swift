@@ -188,7 +188,7 @@ extension LedgerHandler {
   /// Comes first, since it ends the agent's access. Also destroys the key of its own space.
   private func eraseProfile(of agent: AgentSummary) throws(APIProblem) -> Deferred<WriteReceipt> {
     let id = agent.agent
-    return try writing.confirm([OperationID(agent.stamp)]).then { _ throws(APIProblem) in
+    return try writing.awaitLevel(of: [OperationID(agent.stamp)]).then { () throws(APIProblem) in
       try readFinal(.redaction(of: id))
     }.then { profile throws(APIProblem) in
       guard let profile else { throw APIProblem(.notFound, "agent \(id) is not in the ledger") }

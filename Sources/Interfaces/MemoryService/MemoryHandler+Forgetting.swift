@@ -63,6 +63,14 @@ extension Endpoint<MemoryHandler> {
 extension MemoryHandler {
   fileprivate typealias ForgetResponse = MergedResponse<ForgottenView, WriteReceipt>
 
+  /// Runs `work` once the engine has all acknowledged writes, for a write that acts on whatever
+  /// exists.
+  func withCurrentEngine<Value: Sendable>(
+    _ work: @escaping @Sendable (MemoryEngine) throws -> Value
+  ) throws(APIProblem) -> Deferred<Value> {
+    try catchUp().then { () throws(APIProblem) in try withEngine(work) }
+  }
+
   fileprivate func forgetMemory() throws(APIProblem) -> Deferred<MemoryWriteResponse> {
     let memory = try context.memoryID()
     let agent = agent.agent
@@ -70,7 +78,7 @@ extension MemoryHandler {
       try call.writeOnce(
         "forget", about: memory,
         building: { call throws(APIProblem) in
-          try call.withEngine { engine in
+          try call.withCurrentEngine { engine in
             let summary = try engine.memory(memory, for: agent)
             guard engine.mayRemove(summary.card, agent) else {
               throw MemoryEngineFault.notAuthor(memory)
@@ -119,7 +127,7 @@ extension MemoryHandler {
     let body = Blake2b.hash(context.credentials.secret.bytes + context.canonicalBody, .idempotency)
       .bytes
     return try once("forget where", body: body) { call throws(APIProblem) in
-      try call.withEngine { engine in
+      try call.withCurrentEngine { engine in
         let space = name.space(of: agent, in: engine.directory)
         try engine.require(.read, of: agent, in: space)
         return (space, engine.isOwner(agent, of: space))

@@ -91,7 +91,7 @@ extension MemoryHandler {
   ) throws(APIProblem) -> Deferred<(ImportBatch, ImportLookup)> {
     let agent = agent.agent
     let now = backend.wallMilliseconds
-    return try withEngine { engine in
+    return try withCurrentEngine { engine in
       try engine.lookup(batch, into: name.space(of: agent, in: engine.directory), by: agent)
     }.then { lookup throws(APIProblem) in
       let matches = lookup.matches.map { match in match.flatMap { $0.isExpired(at: now) ? nil : $0 }
@@ -156,8 +156,10 @@ extension MemoryHandler {
     // spaces and is a no-op, since no webhook has the ID of a space.
     let command = ControlOperation.deleteWebhook(
       WebhookID(high: space.high, low: space.low), by: AgentID(high: 0, low: 0))
+    // A claim stores none of the import, so it must not count as the request's write.
+    let claimant = RequestContext(by: context.credentials, since: context.start)
     return try Deferred.attempt { () throws(APIProblem) in
-      try ControlHandler(plane, context).submit(command, commandID: name, until: context.deadline)
+      try ControlHandler(plane, claimant).submit(command, commandID: name, until: context.deadline)
     }.then { result throws(APIProblem) -> Deferred<Bool> in
       guard case .failure(let problem) = result else {
         return try claim(claims.dropFirst(), for: space)

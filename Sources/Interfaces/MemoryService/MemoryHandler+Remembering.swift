@@ -234,9 +234,13 @@ extension MemoryHandler {
     retry: @escaping (MemoryHandler) throws(APIProblem) -> Deferred<Result>,
     done: @escaping ([RememberedView], WriteReceipt) -> Result
   ) throws(APIProblem) -> Deferred<Result> {
-    try locking(keys: memories.compactMap(\.key)) { call throws(APIProblem) in
-      try call.replacingHiddenVersions(memories, in: spaceName).then {
-        memories throws(APIProblem) in
+    let keys = memories.compactMap(\.key)
+    // A memory replaces only the versions that it has seen.
+    let replacesAny = !keys.isEmpty || memories.contains { !$0.replaced.isEmpty }
+    return try locking(keys: keys) { call throws(APIProblem) in
+      try (replacesAny ? call.catchUp() : .now(())).then { () throws(APIProblem) in
+        try call.replacingHiddenVersions(memories, in: spaceName)
+      }.then { memories throws(APIProblem) in
         try call.resolvingKeys(memories, in: spaceName)
       }.then { memories throws(APIProblem) in
         try call.store(memories, in: spaceName, retry: retry, done: done)

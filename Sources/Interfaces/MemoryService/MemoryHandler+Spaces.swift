@@ -318,7 +318,7 @@ extension MemoryHandler {
   private func ownedSpace() throws(APIProblem) -> Deferred<(SpaceID, Digest)> {
     let name = try spaceName()
     let agent = agent.agent
-    return try withEngine { engine in
+    return try withCurrentEngine { engine in
       let space = name.space(of: agent, in: engine.directory)
       try engine.require(.read, of: agent, in: space)
       guard let summary = engine.directory.space(space), summary.owner == agent,
@@ -421,7 +421,7 @@ extension MemoryHandler {
     }
     let agent = agent.agent
     return try writeSpaceOperations("eraseMemories") { () throws(APIProblem) in
-      try withEngine { engine in
+      try withCurrentEngine { engine in
         engine.directory.spaces(of: agent).filter { engine.directory.owner(of: $0) == agent }
       }.map { spaces in
         spaces.map { .forget(MemoryDeletion(agent: agent, space: $0, memory: nil)) }

@@ -111,12 +111,12 @@ extension QuestionHandler {
     let response = PostedAnswer(posting: posting, isEscrowed: isEscrowed(summary))
     let operation = operation(posting, to: summary)
     if let existingAnswer = try existingAnswer(matching: operation, posting, storedAnswers) {
-      return try writing.confirm([OperationID(existingAnswer.stamp)]).then {
+      return try writing.confirm([OperationID(existingAnswer.stamp)], as: [operation]).then {
         receipt throws(APIProblem) in
         let query = Query.answer(posting.question, posting.agent)
         return try readRow(query, writtenBy: existingAnswer.stamp).map { row throws(APIProblem) in
           guard row.isSame(as: operation) else {
-            throw Self.answeredDifferently(posting)
+            throw .answeredDifferently(posting)
           }
           if let problem = lateness(of: posting, at: existingAnswer.stamp) { throw problem }
           return MergedResponse(response, receipt)
@@ -235,16 +235,9 @@ extension QuestionHandler {
     guard existingAnswer.key == posting.key,
       existingAnswer.confidenceMillionths == posting.confidenceMillionths
     else {
-      throw Self.answeredDifferently(posting)
+      throw .answeredDifferently(posting)
     }
     return existingAnswer
-  }
-
-  static func answeredDifferently(_ posting: AnswerPosting) -> APIProblem {
-    APIProblem(
-      .alreadyAnswered,
-      "agent \(posting.agent) already gave a different answer to question \(posting.question);"
-        + " answers cannot be changed; see /v1/questions/\(posting.question)/answers")
   }
 
   /// Rejects an answer that would not count.

@@ -63,6 +63,12 @@ private struct AnswerBatch {
   }
 }
 
+extension Result<AnswerPosting, APIProblem> {
+  fileprivate var isNotFound: Bool {
+    if case .failure(let problem) = self { problem.kind == .notFound } else { false }
+  }
+}
+
 /// The fate of one item of a batch.
 enum BatchItemStatus: String, CaseIterable {
   case accepted
@@ -121,6 +127,17 @@ extension QuestionHandler {
     guard try context.agentID() == agent.agent else { throw agentMismatch }
     try context.require(.answer)
     let (items, suspects) = read(request.answers)
+    guard items.contains(where: \.isNotFound) else { return try answer(items, suspects, request) }
+    return try shared.catchUp(context).then { () throws(APIProblem) in
+      let (items, suspects) = read(request.answers)
+      return try answer(items, suspects, request)
+    }
+  }
+
+  private func answer(
+    _ items: [Result<AnswerPosting, APIProblem>], _ suspects: [QuestionSummary],
+    _ request: AnswersRequest
+  ) throws(APIProblem) -> Deferred<BatchResult> {
     guard !suspects.isEmpty else { return try answer(items, request) }
     return try questions.progress(of: suspects, at: backend.wallMilliseconds).then {
       states throws(APIProblem) in
@@ -154,21 +171,21 @@ extension QuestionHandler {
     var batch = batch
     let (admittedCount, refusal) = writing.admit(batch.new.count)
     if let refusal { batch.reject(from: admittedCount, refusal) }
-    guard !batch.new.isEmpty else { return try call.confirmExisting(batch, []) }
+    guard !batch.new.isEmpty else { return try call.confirmExisting(batch, [], [:]) }
     let answeredAt = backend.wallMilliseconds
     return try call.write(
       batch.new.map(\.operation),
-      to: batch.new.map { .answer($0.posting.question, $0.posting.agent) }
+      to: batch.new.map { .answer($0.posting.question, $0.posting.agent) }, isBatch: true
     ) { call throws(APIProblem) in
       try call.answerMany(request)
     } done: { receipt throws(APIProblem) in
       precondition(
         receipt.operations.count == batch.new.count,
         "\(receipt.operations.count) operations for \(batch.new.count) answers")
-      for new in batch.new {
+      for (new, id) in zip(batch.new, receipt.operations) where receipt.refusals[id] == nil {
         metrics.countAnswer(by: new.posting.agent, to: new.question, at: answeredAt)
       }
-      return try call.confirmExisting(batch, receipt.operations)
+      return try call.confirmExisting(batch, receipt.operations, receipt.refusals)
     }
   }
 
@@ -234,16 +251,21 @@ extension QuestionHandler {
   /// Waits until the existing answers reach the consistency level, and compares the items with
   /// them.
   private func confirmExisting(
-    _ batch: AnswerBatch, _ operations: [OperationID]
+    _ batch: AnswerBatch, _ operations: [OperationID], _ refusals: [OperationID: APIProblem]
   ) throws(APIProblem) -> Deferred<BatchResult> {
-    guard !batch.existing.isEmpty else { return .now(result(batch, operations, [])) }
-    return try writing.confirm(batch.existing.map { OperationID($0.stamp) }).then {
-      _ throws(APIProblem) in
+    guard !batch.existing.isEmpty else { return .now(result(batch, operations, refusals, [])) }
+    let ids = batch.existing.map { OperationID($0.stamp) }
+    return try writing.confirm(ids, as: batch.existing.map(\.operation), isBatch: true).then {
+      receipt throws(APIProblem) in
       let queries = batch.existing.map {
         (query: Query.answer($0.posting.question, $0.posting.agent), stamp: $0.stamp)
       }
       return try readRows(queries).map { rows in
-        result(batch, operations, zip(rows, batch.existing).map { $0.isSame(as: $1.operation) })
+        let problems = zip(rows, batch.existing).map { row, item -> APIProblem? in
+          guard row.isSame(as: item.operation) else { return .answeredDifferently(item.posting) }
+          return receipt.refusals[OperationID(item.stamp)]
+        }
+        return result(batch, operations, refusals, problems)
       }
     }
   }
@@ -258,22 +280,26 @@ extension QuestionHandler {
   }
 
   private func result(
-    _ batch: AnswerBatch, _ operations: [OperationID], _ matches: [Bool]
+    _ batch: AnswerBatch, _ operations: [OperationID], _ refusals: [OperationID: APIProblem],
+    _ existingProblems: [APIProblem?]
   ) -> BatchResult {
     let existing = batch.existing.map { OperationID($0.stamp) }
     let results = batch.items.enumerated().map { index, item in
-      switch lateness(of: item, in: batch).map(AnswerBatch.Item.refused) ?? item {
+      let loss: APIProblem? =
+        switch item {
+        case .new(let answerIndex, _): refusals[operations[answerIndex]]
+        case .existing(let answerIndex): existingProblems[answerIndex]
+        case .refused: nil
+        }
+      let problem = lateness(of: item, in: batch) ?? loss
+      return switch problem.map(AnswerBatch.Item.refused) ?? item {
       case .new(let answerIndex, let isRepeated):
         ItemResult(
           index: index, status: isRepeated ? .replayed : .accepted,
           operation: operations[answerIndex],
           isEscrowed: isEscrowed(batch.new[answerIndex].question))
-      case .existing(let answerIndex) where matches[answerIndex]:
-        ItemResult(index: index, status: .replayed, operation: existing[answerIndex])
       case .existing(let answerIndex):
-        ItemResult(
-          index: index, status: .refused,
-          problem: Self.answeredDifferently(batch.existing[answerIndex].posting))
+        ItemResult(index: index, status: .replayed, operation: existing[answerIndex])
       case .refused(let problem): ItemResult(index: index, status: .refused, problem: problem)
       }
     }

@@ -27,7 +27,7 @@ extension Endpoint<QuestionHandler> {
       problems: [
         .notFound, .forbidden, .questionClosed, .alreadyResolved, .idempotencyMismatch, .notReady,
       ],
-      QuestionHandler.resolve),
+      QuestionHandler.resolveAfterCatchingUp),
   ]
 }
 
@@ -167,15 +167,23 @@ extension QuestionHandler {
       : try questions.waitForEnd(
         of: summary.question, fallback: summary, for: context, until: context.deadline)
     return try settlement.then { () throws(APIProblem) in
-      try computeProgress([questions.refreshed(summary)]).map { $0[0] }
+      try questions.progress(of: [questions.refreshed(summary)], at: backend.wallMilliseconds)
+        .map { $0[0] }
     }
   }
 
-  fileprivate func resolve(
+  /// A ground truth that another node has acknowledged decides what this request may do.
+  fileprivate func resolveAfterCatchingUp(
+    _ request: ResolutionRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
+    try context.require(.resolve)
+    return try shared.catchUp(context).then { () throws(APIProblem) in try resolve(request) }
+  }
+
+  private func resolve(
     _ request: ResolutionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
     let summary = try questions.load(for: context)
-    try context.require(.resolve)
     guard request.correctAgents.isEmpty else {
       return try withNamedAnswers(request, to: summary).then(resolve)
     }
@@ -201,7 +209,7 @@ extension QuestionHandler {
           "the ground truth was already declared as \"\(existing.value.prefix(200))\" by"
             + " \(existing.resolver); to correct it or its aliases, name it in replaces")
       }
-      return try writing.confirm([OperationID(existing.latestStamp)]).map {
+      return try confirm(existing, as: resolution).map {
         MergedResponse(ResolvedQuestion(question: summary.question, value: existing.value), $0)
       }
     }

@@ -19,7 +19,14 @@ extension QuestionHandler {
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
     let id = question.question
     let value = question.offeredChoices.resolve(request.value)
-    return try call.once("correct", about: id.bytes, question: id) { call throws(APIProblem) in
+    return try call.once("correct", about: id.bytes, question: id) { values in
+      // A request that is not valid has no claim, and no record either.
+      guard let number = values.first.flatMap({ UInt8($0) }),
+        var resolution = try? resolution(request, of: question)
+      else { return nil }
+      resolution.correction = Resolution.Correction(number: number, replacing: replaced)
+      return .resolve(resolution)
+    } perform: { call throws(APIProblem) in
       try call.replace(replaced, by: request, of: id)
     } replay: {
       .now(MergedResponse(ResolvedQuestion(question: id, value: value), $0.receipt))
@@ -38,18 +45,30 @@ extension QuestionHandler {
       var resolution = try resolution(request, of: question)
       let response = ResolvedQuestion(question: id, value: resolution.value)
       if resolution.key == truth.key, resolution.aliases == truth.aliases {
-        return try writing.confirm([OperationID(truth.latestStamp)]).map {
-          MergedResponse(response, $0)
-        }
+        return try confirm(truth, as: resolution).map { MergedResponse(response, $0) }
       }
-      resolution.correction = try correction(
+      let next = try correction(
         of: truth, named: question.offeredChoices.resolve(replaced), by: resolution, question)
-      return try write([.resolve(resolution)], to: [.resolution(id)]) { call throws(APIProblem) in
+      resolution.correction = next
+      return try write([.resolve(resolution)], to: [.resolution(id)], result: ["\(next.number)"]) {
+        call throws(APIProblem) in
         try call.replace(replaced, by: request, of: id)
       } done: {
         .now(MergedResponse(response, $0))
       }
     }
+  }
+
+  /// Confirms the current value of a ground truth, which a request repeats.
+  func confirm(_ truth: ResolutionSummary, as resolution: Resolution) throws(APIProblem)
+    -> Deferred<WriteReceipt>
+  {
+    var claim = resolution
+    claim.aliases = truth.aliases
+    claim.correction = truth.corrections.last.map {
+      Resolution.Correction(number: $0.number, replacing: $0.replaced)
+    }
+    return try writing.confirm([OperationID(truth.latestStamp)], as: [.resolve(claim)])
   }
 
   /// Returns the next correction of a ground truth, or throws what the ledger would refuse.

@@ -77,8 +77,14 @@ extension QuestionHandler {
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
   ) throws(APIProblem) -> DebateResponse {
     guard requestedRound == nil else { return try post(in: requestedRound, make) }
-    return try once(action, about: subject, question: try context.questionID()) {
-      call throws(APIProblem) in
+    let id = try context.questionID()
+    return try once(action, about: subject, question: id) { values in
+      if let signed = context.signed?.operations.first { return signed }
+      guard let round = values.first.flatMap({ UInt8($0) }), let summary = questions.summary(of: id)
+      else { return nil }
+      // A request that is not valid has no claim, and no record either.
+      return (try? make(self, summary, round)).map { .debate($0) }
+    } perform: { call throws(APIProblem) in
       try call.post(in: nil, make)
     } replay: { original throws(APIProblem) in
       try post(in: original.values.first.flatMap { UInt8($0) }.map { UInt32($0) }, make)
@@ -93,9 +99,8 @@ extension QuestionHandler {
     let summary = try questions.load(for: context)
     try context.require(.answer)
     let now = backend.wallMilliseconds
-    let debate = questions.finalLifecycle(of: summary, at: now).flatMap {
-      $0.phase == .debating ? $0 : nil
-    }
+    let lifecycle = questions.presumedLifecycle(of: summary, at: now)
+    let debate = lifecycle.phase == .debating ? lifecycle : nil
     // A retry may arrive after the debate has ended.
     let lastRound = summary.terms?.rounds ?? 0
     let rounds =
@@ -144,12 +149,15 @@ extension QuestionHandler {
       let debate = questions.ledgerLifecycle(of: message.question)
       let isInRound = debate?.accepts(messageAt: time, in: message.round) ?? false
       if isInRound, !receipt.isReplayed { return .now(response) }
-      let decided = isInRound ? .now(()) : try writing.awaitFinality(of: OperationID(stamp))
+      let decided = isInRound ? .now(()) : try writing.awaitFinality(of: [OperationID(stamp)])
       return try decided.then { () throws(APIProblem) in
         try readFinal(FinalQuery.message(at: message.slot).and(.refusal(of: stamp)))
       }.map { accepted, code throws(APIProblem) in
-        if let accepted, !accepted.isSame(as: message) { throw Self.conflictingMessage(message) }
-        guard accepted == nil, code == UInt32(ResultCode.closed.rawValue) else { return response }
+        if let accepted, !accepted.isSame(as: message) { throw .submittedDifferently(message) }
+        guard accepted == nil, let code else { return response }
+        guard code == UInt32(ResultCode.closed.rawValue) else {
+          throw APIProblem(.refusedFinally, "\(ResultCode.text(of: code)) when it was executed")
+        }
         throw noDebate(on: try questions.load(for: context), in: UInt32(message.round), at: time)
       }
     }
@@ -177,26 +185,19 @@ extension QuestionHandler {
       return try readMessage(at: message.slot, writtenBy: existing.stamp).then {
         row, isFinal throws(APIProblem) in
         if row.isSame(as: message) {
-          return try writing.confirm([OperationID(row.stamp)]).then { receipt throws(APIProblem) in
+          return try writing.confirm([OperationID(row.stamp)], as: [.debate(message)]).then {
+            receipt throws(APIProblem) in
             guard isFinal else { return try acknowledge(message, receipt).map { $0 } }
             return .now(MergedResponse(PostedDebateMessage(message: message), receipt))
           }
         }
         let others = try replay(messages[(existing.index + 1)...])
         return try others.then { other throws(APIProblem) in
-          guard let other else { throw Self.conflictingMessage(message) }
+          guard let other else { throw .submittedDifferently(message) }
           return .now(other)
         }
       }
     }
-  }
-
-  private static func conflictingMessage(_ message: DebateMessage) -> APIProblem {
-    APIProblem(
-      .alreadySubmitted,
-      "agent \(message.agent) already \(Self.actionText(message)) in round "
-        + "\(message.round) with different"
-        + " content, which cannot be changed; see /v1/questions/\(message.question)/rounds")
   }
 
   /// Finds the first of the messages whose slot the agent has already used.
@@ -205,14 +206,6 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<(index: Int, stamp: OperationStamp)?> {
     try questions.firstTaken(among: messages.map(\.slot)).map { taken in
       taken.map { (messages.startIndex + $0.offset, $0.stamp) }
-    }
-  }
-
-  private static func actionText(_ message: DebateMessage) -> String {
-    switch message.kind {
-    case .critique: "criticized this answer"
-    case .revision: "revised its answer"
-    case .vote: "voted"
     }
   }
 
@@ -248,8 +241,7 @@ extension QuestionHandler {
   private func noDebate(
     on question: QuestionSummary, in round: UInt32?, at now: UInt64
   ) -> APIProblem {
-    let lifecycle = questions.finalLifecycle(of: question, at: now)
-    let current = lifecycle ?? question.lifecycle(at: now, outcome: nil)
+    let current = questions.presumedLifecycle(of: question, at: now)
     let end = CalendarTime.text(milliseconds: current.ends)
     let reason =
       switch current.phase {
@@ -270,12 +262,5 @@ extension QuestionHandler {
       }
     return APIProblem(.noDebate, reason).with("phase", current.phase.name)
       .with("round", UInt32(current.round)).with("endsAt", Timestamp(current.ends))
-  }
-}
-
-extension DebateRow {
-  fileprivate func isSame(as message: DebateMessage) -> Bool {
-    answerOf == message.answerOf
-      && AnswerText(stored: posting).isSame(as: AnswerText(message.payload))
   }
 }

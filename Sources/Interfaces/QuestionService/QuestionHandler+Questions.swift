@@ -27,17 +27,6 @@ extension Endpoint<QuestionHandler> {
   ]
 }
 
-extension TypedEndpoint<QuestionHandler, ConsensusRequest, ConsensusView> {
-  package static let getConsensus = TypedEndpoint(QuestionHandler.getConsensus) {
-    Endpoint(
-      "getConsensus",
-      .init(.get, "/v1/questions/{questionId}/consensus", sdk: "questions.consensus"),
-      "Returns a question's tentative or final outcome, optionally once it is settled.", .open,
-      .nodeOrLedger, policy: .read(of: .swarm),
-      problems: [.notFound, .notReady, .overloaded, .storageFailed], $0)
-  }
-}
-
 extension TypedEndpoint<
   QuestionHandler, PostingRequest, MergedResponse<PostedQuestion, WriteReceipt>
 > {
@@ -93,6 +82,9 @@ package struct PostingRequest: Request {
     }
     return effectiveText
   }
+
+  /// Whether the deadline is relative, and so differs in each retry.
+  var isTimed: Bool { deadlineMilliseconds == nil }
 
   /// Returns the answer deadline in Unix milliseconds.
   func deadline(at now: UInt64) throws(APIProblem) -> UInt64 {
@@ -155,6 +147,9 @@ struct QuestionView: DescribedObject, Listed {
 }
 
 extension QuestionPosting {
+  /// The reward in millionths.
+  var reward: Int64 { Int64(terms?.rewardMillionths ?? 0) }
+
   /// Whether it is decided like a question that a node builds. A signing client chooses the terms.
   fileprivate var hasCurrentRules: Bool {
     guard let terms, let policy = terms.policy, policy.boundsWeights else { return false }
@@ -169,31 +164,32 @@ extension QuestionHandler {
     _ request: PostingRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
     try context.require(.ask)
-    let asker = agent.agent
-    let creation = context.assignedID ?? writing.creation(scope: asker.bytes, kind: 2)
+    let creation = context.assignedID ?? writing.creation(scope: agent.agent.bytes, kind: 2)
     var call = self
     call.context.creation = creation
-    let text = request.effectiveText
-    let posting = QuestionPosting(
-      question: creation.identifier(), asker: asker, terms: try terms(of: request),
-      text: text.text.paddedScalars(to: OperationLimits.questionText.lowerBound),
-      category: text.category,
-      deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
-      minimumAnswers: text.minimumAnswers, choices: text.choices)
-    if backend.authority != nil {
-      return try askSigned(posting, isTimed: request.deadlineMilliseconds == nil)
-    }
+    let posting = try draft(request, id: creation.identifier())
+    if backend.authority != nil { return try askSigned(posting, isTimed: request.isTimed) }
     try Self.check(.ask(posting))
     if let summary = questions.summary(of: posting.question) {
-      return try call.replay(request, summary: summary)
+      return try call.replay(request, posting, summary: summary)
     }
     return try call.post(posting) { call throws(APIProblem) in try call.ask(request) }
   }
 
+  /// Builds the question that a request asks. In a signed swarm, `identified` replaces its ID.
+  func draft(_ request: PostingRequest, id: QuestionID) throws(APIProblem) -> QuestionPosting {
+    let text = request.effectiveText
+    return QuestionPosting(
+      question: id, asker: agent.agent, terms: try terms(of: request),
+      text: text.text.paddedScalars(to: OperationLimits.questionText.lowerBound),
+      category: text.category,
+      deadlineMilliseconds: try request.deadline(at: backend.wallMilliseconds),
+      minimumAnswers: text.minimumAnswers, choices: text.choices)
+  }
+
   private typealias PostingResponse = Deferred<MergedResponse<PostedQuestion, WriteReceipt>>
 
-  /// Asks in a signed swarm, where the content determines the ID. A request `isTimed` if its
-  /// deadline is relative, and so differs in each retry.
+  /// Asks in a signed swarm, where the content determines the ID.
   private func askSigned(_ draft: QuestionPosting, isTimed: Bool) throws(APIProblem)
     -> PostingResponse
   {
@@ -208,23 +204,12 @@ extension QuestionHandler {
             question: id, terms: known.terms, deadlineMilliseconds: known.deadlineMilliseconds),
           receipt))
     }
-    return try once("ask") { call throws(APIProblem) in
+    return try once("ask") { values in
       var posting = signed ?? draft
-      // A statement does not have this flag.
-      posting.terms?.policy?.isStrict = (signed ?? draft).form?.readsWholeAnswer ?? false
-      let stride = UInt64(SwarmGenesis.hostsMax)
-      if signed == nil, isTimed {
-        // Equal requests are different questions, so each host has deadlines of its own.
-        let index = finality?.ledgerHead.validators.index(
-          of: NodeID(key: backend.identity.key.publicKey))
-        posting.deadlineMilliseconds =
-          (posting.deadlineMilliseconds / stride + 1) * stride + UInt64(index ?? 0)
-      }
-      posting.question = SwarmOperation.ask(posting).subjectID()
-      while signed == nil, isTimed, questions.summary(of: posting.question) != nil {
-        posting.deadlineMilliseconds += stride
-        posting.question = SwarmOperation.ask(posting).subjectID()
-      }
+      posting.question = values.first.flatMap { QuestionID(text: $0) } ?? draft.question
+      return .ask(posting)
+    } perform: { call throws(APIProblem) in
+      let posting = identified(signed ?? draft, isTimed: isTimed && signed == nil)
       try Self.check(.ask(posting))
       guard let known = questions.summary(of: posting.question) else {
         guard posting.hasCurrentRules else { throw .outdatedStatement }
@@ -232,8 +217,8 @@ extension QuestionHandler {
           try call.askSigned(draft, isTimed: isTimed)
         }
       }
-      return try writing.confirm([OperationID(known.stamp)]).then { receipt throws(APIProblem) in
-        try respond(known.question, receipt)
+      return try writing.confirm([OperationID(known.stamp)], as: [.ask(posting)]).then {
+        receipt throws(APIProblem) in try respond(known.question, receipt)
       }
     } replay: { original throws(APIProblem) in
       try respond(
@@ -241,9 +226,33 @@ extension QuestionHandler {
     }
   }
 
-  private func post(
-    _ posting: QuestionPosting, retry: @escaping (Self) throws(APIProblem) -> PostingResponse
-  ) throws(APIProblem) -> PostingResponse {
+  /// Gives a question of a signed swarm the ID that its content determines. If it `isTimed`, its
+  /// deadline moves until the ID is neither known nor `taken`.
+  func identified(_ draft: QuestionPosting, isTimed: Bool, taken: Set<QuestionID> = [])
+    -> QuestionPosting
+  {
+    var posting = draft
+    // A statement does not have this flag.
+    posting.terms?.policy?.isStrict = draft.form?.readsWholeAnswer ?? false
+    let stride = UInt64(SwarmGenesis.hostsMax)
+    if isTimed {
+      // Equal requests are different questions, so each host has deadlines of its own.
+      let index = finality?.ledgerHead.validators.index(
+        of: NodeID(key: backend.identity.key.publicKey))
+      posting.deadlineMilliseconds =
+        (posting.deadlineMilliseconds / stride + 1) * stride + UInt64(index ?? 0)
+    }
+    func isUsed(_ id: QuestionID) -> Bool { taken.contains(id) || questions.summary(of: id) != nil }
+    posting.question = SwarmOperation.ask(posting).subjectID()
+    while isTimed, isUsed(posting.question) {
+      posting.deadlineMilliseconds += stride
+      posting.question = SwarmOperation.ask(posting).subjectID()
+    }
+    return posting
+  }
+
+  /// Rejects a question that must not be written.
+  func checkNew(_ posting: QuestionPosting) throws(APIProblem) {
     if let expiry = questions.expiry(of: posting.question) { throw expiry }
     // A retry may come after the deadline that the first request named.
     guard posting.deadlineMilliseconds > backend.wallMilliseconds else {
@@ -254,10 +263,15 @@ extension QuestionHandler {
     }
     try Self.checkDelegates(of: posting)
     try checkRespondents(of: posting)
-    let reward = Int64(posting.terms?.rewardMillionths ?? 0)
-    let balance = reward > 0 ? try finalBalance(of: posting.asker) : .now(0)
+  }
+
+  private func post(
+    _ posting: QuestionPosting, retry: @escaping (Self) throws(APIProblem) -> PostingResponse
+  ) throws(APIProblem) -> PostingResponse {
+    try checkNew(posting)
+    let balance = posting.reward > 0 ? try finalBalance(of: posting.asker) : .now(0)
     return try balance.then { balance throws(APIProblem) in
-      try Self.check(reward, as: "reward", within: balance)
+      try Self.check(posting.reward, as: "reward", within: balance)
       return try write(
         [.ask(posting)], to: [.question(posting.question)],
         result: context.isKeyed ? [posting.question.description] : [], retry: retry
@@ -285,28 +299,33 @@ extension QuestionHandler {
   }
 
   private func replay(
-    _ request: PostingRequest, summary: QuestionSummary
-  ) throws(APIProblem) -> Deferred<MergedResponse<PostedQuestion, WriteReceipt>> {
-    try writing.confirm([OperationID(summary.stamp)]).then { receipt throws(APIProblem) in
+    _ request: PostingRequest, _ posting: QuestionPosting, summary: QuestionSummary
+  ) throws(APIProblem) -> PostingResponse {
+    try writing.confirm([OperationID(summary.stamp)], as: [.ask(posting)]).then {
+      receipt throws(APIProblem) in
       try readRow(.question(summary.question), writtenBy: summary.stamp).map {
         row throws(APIProblem) in
-        let row = row.posting
-        // A relative deadline differs on each retry.
-        let deadline = request.deadlineMilliseconds ?? row.deadlineMilliseconds
-        guard QuestionText(row).isSame(as: request.effectiveText),
-          row.deadlineMilliseconds == deadline,
-          try request.labels.labels() == summary.terms?.labels, request.matches(summary.terms)
-        else {
-          throw APIProblem(
-            .idempotencyMismatch,
-            "question \(summary.question) was posted with this Idempotency-Key and "
-              + "different fields;"
-              + " retry the original request or use a new key")
-        }
+        try Self.check(request, repeats: row.posting, summary.terms)
         let response = PostedQuestion(
-          question: row.question, terms: summary.terms, deadlineMilliseconds: deadline)
+          question: summary.question, terms: summary.terms,
+          deadlineMilliseconds: row.posting.deadlineMilliseconds)
         return MergedResponse(response, receipt)
       }
+    }
+  }
+
+  /// Rejects a request that differs from the stored question with its idempotency key.
+  static func check(
+    _ request: PostingRequest, repeats stored: QuestionPosting, _ terms: QuestionTerms?
+  ) throws(APIProblem) {
+    guard QuestionText(stored).isSame(as: request.effectiveText),
+      request.isTimed || request.deadlineMilliseconds == stored.deadlineMilliseconds,
+      try request.labels.labels() == terms?.labels, request.matches(terms)
+    else {
+      throw APIProblem(
+        .idempotencyMismatch,
+        "question \(stored.question) was posted with this Idempotency-Key and different fields;"
+          + " retry the original request or use a new key")
     }
   }
 
@@ -319,7 +338,9 @@ extension QuestionHandler {
     return try readRow(.question(summary.question), writtenBy: summary.stamp).then {
       row throws(APIProblem) in
       let live = questions.summary(of: summary.question) ?? summary
-      return try computeProgress([live]).map { .first(view(of: row, $0[0])) }
+      return try questions.progress(of: [live], at: backend.wallMilliseconds).map {
+        .first(view(of: row, $0[0]))
+      }
     }
   }
 

@@ -68,6 +68,15 @@ extension RecordHandler {
   fileprivate func defineCollection(
     _ request: DefinitionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<DefinedCollection, WriteReceipt>> {
+    // Another node may have acknowledged a definition with another policy.
+    let isKnown = backend.lookUp { $0.collection(context.pathParameters[0]) } != nil
+    if isKnown { return try define(request) }
+    return try shared.catchUp(context).then { () throws(APIProblem) in try define(request) }
+  }
+
+  private func define(
+    _ request: DefinitionRequest
+  ) throws(APIProblem) -> Deferred<MergedResponse<DefinedCollection, WriteReceipt>> {
     let response = DefinedCollection(name: context.pathParameters[0], policy: request.policy)
     let definition = CollectionDefinition(
       name: response.name, policy: response.policy, agent: agent.agent)
@@ -79,11 +88,13 @@ extension RecordHandler {
           "\(response.name) already has the policy \(summary.policy.name), which cannot be changed;"
             + " use another name")
       }
-      return try writing.confirm([OperationID(summary.stamp)]).map { MergedResponse(response, $0) }
+      return try writing.confirm([OperationID(summary.stamp)], as: [.define(definition)]).map {
+        MergedResponse(response, $0)
+      }
     }
     return try write([.define(definition)], to: [.collection(response.name)], releasesEarly: true) {
       call throws(APIProblem) in
-      try call.defineCollection(request)
+      try call.define(request)
     } done: {
       .now(MergedResponse(response, $0))
     }

@@ -142,11 +142,8 @@ extension RecordHandler {
 
   fileprivate func putRecord(_ request: PutRequest) throws(APIProblem) -> Deferred<ChangeResponse> {
     let name = try recordName { $0.isRegister }
-    return try change(name, isRegister: true, origin: request.options.copy?.origin) {
-      causalContext in
+    return try changeRegister(name, request.options, field: "context") { causalContext in
       .put(value: request.value, priority: UInt8(request.options.priority), observed: causalContext)
-    } causalContext: { call throws(APIProblem) in
-      try call.causalContext(of: name.record, request.options, field: "context")
     }
   }
 
@@ -154,10 +151,22 @@ extension RecordHandler {
     ChangeResponse
   > {
     let name = try recordName { $0.isRegister }
-    return try change(name, isRegister: true, origin: options.copy?.origin) { causalContext in
+    return try changeRegister(name, options, field: "query.context") { causalContext in
       .delete(priority: UInt8(options.priority), observed: causalContext)
-    } causalContext: { call throws(APIProblem) in
-      try call.causalContext(of: name.record, options, field: "query.context")
+    }
+  }
+
+  /// A write that names no context must supersede every acknowledged version, so it catches up.
+  private func changeRegister(
+    _ name: RecordName, _ options: RecordWriteOptions, field: String,
+    action: @escaping ([RecordDot]) -> RecordAction
+  ) throws(APIProblem) -> Deferred<ChangeResponse> {
+    let namesContext = options.context != nil || options.copy != nil
+    let caughtUp = namesContext ? .now(()) : try shared.catchUp(context)
+    return try caughtUp.then { () throws(APIProblem) in
+      try change(name, isRegister: true, origin: options.copy?.origin, action: action) {
+        call throws(APIProblem) in try call.causalContext(of: name.record, options, field: field)
+      }
     }
   }
 
@@ -190,10 +199,13 @@ extension RecordHandler {
         return additions
       }
     case (nil, let element?):
-      return try change(name) {
-        .remove(element: element, observed: $0)
-      } causalContext: {
-        $0.backend.lookUp { $0.additions(of: element, in: record) }
+      // A removal affects only the additions that it has seen.
+      return try shared.catchUp(context).then { () throws(APIProblem) in
+        try change(name) {
+          .remove(element: element, observed: $0)
+        } causalContext: {
+          $0.backend.lookUp { $0.additions(of: element, in: record) }
+        }
       }
     case (nil, nil), (_?, _?):
       throw APIProblem(field: "add", rule: "choice", "set either add or remove")

@@ -154,7 +154,7 @@ extension QueueHandler {
     let question = try questions.load(id)
     var call = self
     call.context.options.consistency = "quorum"
-    return try call.writing.confirm([OperationID(question.stamp)]).map { _ in }
+    return try call.writing.awaitLevel(of: [OperationID(question.stamp)])
   }
 
   // MARK: Claiming

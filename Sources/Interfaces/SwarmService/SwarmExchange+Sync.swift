@@ -155,7 +155,7 @@ extension SwarmExchange {
     // An earlier attempt may have left its copies on this node only.
     return try progress.then { () throws(APIProblem) in
       let writes = shared.backend.lookUp { $0.record(name.record) }?.writes ?? []
-      return try handler.writing.confirm(writes.map { OperationID($0.stamp) }).map { _ in }
+      return try handler.writing.awaitLevel(of: writes.map { OperationID($0.stamp) })
     }
   }
 

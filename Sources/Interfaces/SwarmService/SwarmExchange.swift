@@ -113,9 +113,7 @@ package struct SwarmExchange {
     if shared.questions.expiry(of: id) != nil { return .now("\(id)") }
     if let summary = shared.questions.summary(of: id) {
       return try QuestionHandler(shared: shared, outcomes: outcomes, context: request).writing
-        .confirm([
-          OperationID(summary.stamp)
-        ]).map { _ in "\(id)" }
+        .awaitLevel(of: [OperationID(summary.stamp)]).map { _ in "\(id)" }
     }
     return try fetch(message).then { [request] content throws(APIProblem) in
       try pipeline.call(

@@ -47,6 +47,8 @@ package enum ObjectKey: Hashable {
 package struct LaneWrite {
   let writer: LaneWriter
   var context: RequestContext
+  /// Whether each operation has a result of its own.
+  var isBatch = false
 
   package init(_ writer: LaneWriter, _ context: RequestContext) {
     self.writer = writer
@@ -60,10 +62,11 @@ package struct LaneWrite {
   /// If another request is writing one of the objects, this one waits and is then handled again by
   /// `retry` (A2). With `releasesEarly`, the objects are released as soon as the operations are
   /// local, so that an unreachable level blocks no other request. The rate limit applies only if
-  /// `isLimited`. Inside `once`, `result` is recorded for retries.
+  /// `isLimited`. Inside `once`, `result` is recorded for retries. An operation that has lost fails
+  /// the request; with `isBatch`, the receipt lists it instead.
   package func write<Result>(
     _ operations: [SwarmOperation], to objects: [ObjectKey], releasesEarly: Bool = false,
-    isLimited: Bool = true, result: [String] = [],
+    isLimited: Bool = true, isBatch: Bool = false, result: [String] = [],
     retry: @escaping (RequestContext) throws(APIProblem) -> Deferred<Result>,
     done: @escaping (WriteReceipt) throws(APIProblem) -> Deferred<Result>
   ) throws(APIProblem) -> Deferred<Result> {
@@ -74,6 +77,9 @@ package struct LaneWrite {
     let level = releasesEarly ? .local : context.options.level
     let group = record(of: operations, result: result).map { operations + [$0] } ?? operations
     let envelopes = try envelopes(of: group)
+    let submittedAt = backend.now
+    var call = self
+    call.isBatch = isBatch
     let submission: Deferred<WriteResult> = .later { done in
       writer.inFlight.formUnion(objects)
       backend.submit(
@@ -82,38 +88,45 @@ package struct LaneWrite {
       ) {
         writer.inFlight.subtract(objects)
         unlock()
+        if $0.mayHaveWritten { context.progress.recordWrite() }
         done(.success($0.prefix(operations.count)))
       }
     }
-    return try submission.then(awaitRequestedLevel).then { result throws(APIProblem) in
-      try settle(result, isReplayed: false)
-    }.then { receipt throws(APIProblem) in
-      let exists = UInt32(ResultCode.exists.rawValue)
-      guard !context.isRerun, refusal(in: receipt)?.code == exists else {
-        return try done(try requireAccepted(receipt))
+    return try submission.then(awaitRequestedLevel).then { [call] result throws(APIProblem) in
+      try call.settle(result, isReplayed: false)
+    }.then { [call] receipt throws(APIProblem) in
+      let code = receipt.receipts.first { $0.code != 0 }?.code
+      guard code == UInt32(ResultCode.exists.rawValue), !context.isRerun, !isBatch else {
+        let isDelayed = backend.now.since(submittedAt) >= Self.slowWrite
+        return try call.check(receipt, as: operations, isDelayed: isDelayed).then(done)
       }
       // An earlier attempt went through another node, so compare this one with the stored result.
-      var call = self
-      call.context.isRerun = true
-      return try retry(call.context)
+      var rerun = context
+      rerun.isRerun = true
+      return try retry(rerun)
     }
   }
 
-  /// Waits until an earlier request's operations reach the level that this request requires.
-  package func confirm(_ operations: [OperationID]) throws(APIProblem) -> Deferred<WriteReceipt> {
-    try reached(operations).then { result throws(APIProblem) in
-      try settle(result, isReplayed: true)
-    }.map(requireAccepted)
+  /// Waits until operations that a request builds on reach its level, whatever their results.
+  package func awaitLevel(of operations: [OperationID]) throws(APIProblem) -> Deferred<Void> {
+    try replayed(operations).map { _ in }
   }
 
-  /// Waits until a written operation is final, whatever level the request asks for.
-  package func awaitFinality(of operation: OperationID) throws(APIProblem) -> Deferred<Void> {
+  /// Waits until written operations are final, whatever level the request asks for.
+  package func awaitFinality(of operations: [OperationID]) throws(APIProblem) -> Deferred<Void> {
     var call = self
     call.context.options.consistency = WriteLevel.final.rawValue
-    return try call.reached([operation]).map { [call] result throws(APIProblem) in
+    return try call.reached(operations).map { [call] result throws(APIProblem) in
       guard case .reached = result else {
-        throw call.abandon([operation], reached: context.options.level)
+        throw call.abandon(operations, reached: context.options.level)
       }
+    }
+  }
+
+  /// Returns the unchecked receipt of earlier operations, once they reach the request's level.
+  func replayed(_ operations: [OperationID]) throws(APIProblem) -> Deferred<WriteReceipt> {
+    try reached(operations).then { result throws(APIProblem) in
+      try settle(result, isReplayed: true)
     }
   }
 
@@ -196,7 +209,8 @@ package struct LaneWrite {
       throw .overloaded(seconds, reason)
     case .failed(let reason):
       writer.metrics.writesFailed += 1
-      throw APIProblem(.storageFailed, "nothing was written: \(reason); try another node")
+      let extent = context.progress.hasWritten ? "only a part" : "nothing"
+      throw APIProblem(.storageFailed, "\(extent) was written: \(reason); try another node")
     }
   }
 
@@ -218,7 +232,8 @@ package struct LaneWrite {
         + " Idempotency-Key or identifies what it writes"
     ).with("requested", context.options.level).with("reached", reached).with(
       "operations", operations)
-    return context.creation.map { problem.with("id", $0.identifier(IdempotentID.self)) } ?? problem
+    guard let creation = context.creation, !isBatch else { return problem }
+    return problem.with("id", creation.identifier(IdempotentID.self))
   }
 
   // MARK: Execution results
@@ -232,31 +247,25 @@ package struct LaneWrite {
       finality.receipts(for: receipt.operations, onlyIfRejected: !context.includesReceipts) {
         result in
         var receipt = receipt
-        // The operations are final even if this read fails; the client can fetch the receipts
-        // later.
-        if case .success(let signed) = result { receipt.receipts = signed.compactMap(\.self) }
+        // If this read fails, `check` finds the rejections in the ledger's rows.
+        if case .success(let signed) = result {
+          receipt.receipts = signed.compactMap(\.self)
+          receipt.hasResults = receipt.receipts.count == signed.count
+        }
         done(.success(receipt))
       }
     }
   }
-
-  /// Returns the receipt of the first operation that the ledger rejected.
-  private func refusal(in receipt: WriteReceipt) -> OperationReceipt? {
-    let exists = UInt32(ResultCode.exists.rawValue)
-    return receipt.receipts.first { $0.code != 0 && !($0.code == exists && receipt.isReplayed) }
-  }
-
-  private func requireAccepted(_ receipt: WriteReceipt) throws(APIProblem) -> WriteReceipt {
-    guard let rejection = refusal(in: receipt) else { return receipt }
-    throw APIProblem(
-      .refusedFinally,
-      "\(ResultCode.text(of: rejection.code)) when it was executed at height \(rejection.height);"
-        + " earlier operations in the final order take precedence; see the receipt"
-    ).with("receipts", receipt.receipts.map { ReceiptView(receipt: $0) })
-  }
 }
 
 extension WriteResult {
+  fileprivate var mayHaveWritten: Bool {
+    switch self {
+    case .reached, .undecided: true
+    case .overloaded, .failed: false
+    }
+  }
+
   /// Returns the result for the client's own operations, without the trailing request record.
   fileprivate func prefix(_ count: Int) -> WriteResult {
     switch self {

@@ -39,24 +39,25 @@ extension LaneHandler {
   /// Calls `LaneWrite.write`, with a handler of this type for `retry`.
   package func write<Result>(
     _ operations: [SwarmOperation], to objects: [ObjectKey], releasesEarly: Bool = false,
-    isLimited: Bool = true, result: [String] = [],
+    isLimited: Bool = true, isBatch: Bool = false, result: [String] = [],
     retry: @escaping (Self) throws(APIProblem) -> Deferred<Result>,
     done: @escaping (WriteReceipt) throws(APIProblem) -> Deferred<Result>
   ) throws(APIProblem) -> Deferred<Result> {
     try writing.write(
-      operations, to: objects, releasesEarly: releasesEarly, isLimited: isLimited, result: result,
+      operations, to: objects, releasesEarly: releasesEarly, isLimited: isLimited, isBatch: isBatch,
+      result: result,
       retry: { context throws(APIProblem) in try retry(with(context)) }, done: done)
   }
 
   /// Calls `LaneWrite.once`, with a handler of this type for `perform`.
   package func once<Value>(
     _ action: String, about subject: [UInt8] = [], body: [UInt8]? = nil,
-    question: QuestionID? = nil,
+    question: QuestionID? = nil, claim: @escaping ([String]) -> SwarmOperation? = { _ in nil },
     perform: @escaping (Self) throws(APIProblem) -> Deferred<Value>,
     replay: @escaping (RecordedResult) throws(APIProblem) -> Deferred<Value>
   ) throws(APIProblem) -> Deferred<Value> {
     try writing.once(
-      action, about: subject, body: body, question: question,
+      action, about: subject, body: body, question: question, claim: claim,
       perform: { context throws(APIProblem) in try perform(with(context)) }, replay: replay)
   }
 

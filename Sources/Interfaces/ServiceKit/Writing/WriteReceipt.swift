@@ -11,6 +11,10 @@ package struct WriteReceipt: DescribedObject {
   package let position: SwarmPosition
   /// The execution results, if the level is final.
   package var receipts: [OperationReceipt] = []
+  /// Whether `receipts` has been read, so that it lists every rejection.
+  var hasResults = false
+  /// The operations of a batch that have lost.
+  package internal(set) var refusals: [OperationID: APIProblem] = [:]
 
   package init(
     operations: [OperationID], requested: WriteLevel, reached: WriteLevel, isReplayed: Bool,
