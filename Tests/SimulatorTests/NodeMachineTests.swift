@@ -54,6 +54,17 @@ private struct IsolatedNode {
       at: 0)
   }
 
+  /// Submits one write that has a full bundle for each ID.
+  mutating func submit(parts: ClosedRange<UInt64>, deadline: UInt64) {
+    let operations = Array(repeating: [1, 2, 3] as [UInt8], count: BundleLimits.operationsMax)
+    handle(
+      .submit(
+        WriteID(parts.lowerBound), operations: operations, level: .local,
+        deadline: .origin + .milliseconds(deadline),
+        followedBy: parts.dropFirst().map { WritePart(WriteID($0), operations) }),
+      at: 0)
+  }
+
   /// The write outcomes in the order reported.
   var outcomes: [(UInt64, WriteOutcome)] {
     effects.main.notices.compactMap { notice in
@@ -135,6 +146,36 @@ private struct IsolatedNode {
     node.handle(.durable(through: 1), at: 60)
     node.handle(NodeEvent.turnEnded, at: 60)
     #expect(node.effects.main.batch == nil)
+    #expect(node.machine.brokenInvariant == nil)
+  }
+
+  @Test func `a write of several bundles is admitted whole, or not at all`() throws {
+    var node = try IsolatedNode()
+    node.submit(parts: 1...6, deadline: 5_000)
+    #expect(node.outcomes.isEmpty)
+    node.submit(parts: 7...9, deadline: 5_000)
+    #expect(node.outcomes.map(\.0) == [7, 8, 9])
+    #expect(node.outcomes.allSatisfy { $0.1 == .overloaded })
+  }
+
+  @Test func `a write of several bundles that has begun is completed after its deadline`() throws {
+    var node = try IsolatedNode(effortPerTurn: 1 << 40)
+    node.submit(parts: 1...40, deadline: 50)
+    node.handle(NodeEvent.turnEnded, at: 1)
+    let total = UInt64(40 * BundleLimits.operationsMax)
+    try #require((1..<total).contains(node.machine.swarms[0].operationsWritten))
+    node.handle(NodeEvent.deadline, at: 50)
+    var outcomes: [(UInt64, WriteOutcome)] = []
+    while let sequence = node.effects.main.batch?.sequence {
+      outcomes += node.outcomes
+      node.effects.removeAll()
+      node.handle(.durable(through: sequence), at: 60 + sequence)
+      node.handle(NodeEvent.turnEnded, at: 60 + sequence)
+    }
+    outcomes += node.outcomes
+    #expect(node.machine.swarms[0].operationsWritten == total)
+    #expect(outcomes.map(\.0).sorted() == Array(1...40))
+    #expect(!outcomes.contains { $0.1 == .overloaded })
     #expect(node.machine.brokenInvariant == nil)
   }
 

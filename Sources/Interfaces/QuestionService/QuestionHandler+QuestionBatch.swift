@@ -4,6 +4,8 @@ internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
+internal import SwarmQueries
 internal import SwarmState
 
 extension Endpoint<QuestionHandler> {
@@ -40,16 +42,10 @@ private struct QuestionBatch: Request {
 }
 
 private struct QuestionResult: DescribedObject {
-  typealias Posted = MergedResponse<PostedQuestion, WriteReceipt>
-
   let index: Int
-  let posted: Posted?
+  let status: BatchItemStatus
+  var question: QuestionID?
   var problem: APIProblem?
-
-  var status: BatchItemStatus {
-    guard let posted else { return .refused }
-    return posted.second.isReplayed ? .replayed : .accepted
-  }
 
   static var title: String? { "BatchQuestionResult" }
   static let properties: [Property<QuestionResult>] = [
@@ -57,7 +53,7 @@ private struct QuestionResult: DescribedObject {
     Property("status", as: .choice(BatchItemStatus.allCases.map(\.rawValue))) {
       $0.status.rawValue
     },
-    Property(optional: "id") { $0.posted?.first.question },
+    Property(optional: "id") { $0.question },
     Property(optional: "problem") { $0.problem },
   ]
 }
@@ -73,90 +69,228 @@ private struct QuestionBatchResult: DescribedObject {
     + [Property(all: WriteReceipt.levels) { $0.receipt }]
 }
 
-/// Each item is handled as a request of its own, and group commit joins their writes.
+/// A valid item of a batch.
+private struct Ask {
+  let request: PostingRequest
+  var posting: QuestionPosting
+  /// In a signed swarm, an idempotency key cannot determine the ID, so a record names it.
+  let keyed: KeyedRequest?
+  /// Whether such a record exists, and `posting` has its ID.
+  var isRecorded = false
+}
+
+/// The classified items of a batch.
+private struct AskBatch {
+  /// The asker's remaining balance.
+  var balance: Int64
+  var items: [Result<QuestionID, APIProblem>] = []
+  var new: [Ask] = []
+  var newIDs: Set<QuestionID> = []
+  var existing: [(ask: Ask, summary: QuestionSummary)] = []
+  /// The new and existing questions that were refused after their classification.
+  var refusals: [QuestionID: APIProblem] = [:]
+  var written: [OperationID] = []
+
+  var results: [QuestionResult] {
+    var unreported = newIDs
+    return items.enumerated().map { index, item in
+      switch item.flatMap({ id in refusals[id].map { .failure($0) } ?? .success(id) }) {
+      case .success(let id):
+        let status: BatchItemStatus = unreported.remove(id) == nil ? .replayed : .accepted
+        return QuestionResult(index: index, status: status, question: id)
+      case .failure(let problem):
+        return QuestionResult(index: index, status: .refused, problem: problem)
+      }
+    }
+  }
+}
+
+/// Each item is validated independently. The new questions are one write, so a fault of the node
+/// fails the whole request, and clients fail over.
 extension QuestionHandler {
-  /// The items in progress at once. A retried one reads its row.
-  private static let batchWidth = 64
+  private typealias Asks = [Result<Ask, APIProblem>]
 
-  private typealias Call = (handler: QuestionHandler, request: PostingRequest)
+  /// The request records that are read at once, so that they do not fill the readers' queue.
+  private static let recordReadsMax = 64
 
-  fileprivate func askMany(_ batch: QuestionBatch) throws(APIProblem) -> Deferred<
+  fileprivate func askMany(_ request: QuestionBatch) throws(APIProblem) -> Deferred<
     QuestionBatchResult
   > {
     try context.require(.ask)
     guard context.signed == nil else { throw .statementMismatch }
-    let keys = batch.questions.compactMap { $0["key"]?.string }
+    let keys = request.questions.compactMap { $0["key"]?.string }
     guard Set(keys).count == keys.count else {
       throw APIProblem(field: "questions", rule: "repeated", "has two questions with the same key")
     }
-    let calls = batch.questions.enumerated().map { index, json in
-      Result { () throws(APIProblem) in try call(for: json, at: index) }
+    var call = self
+    call.context.includesReceipts = false
+    if context.options.idempotencyKey == nil, keys.count < request.questions.count {
+      call.context.creation = writing.creation(scope: agent.agent.bytes, kind: 2)
     }
-    // Invalid items have their problem in `calls`.
-    let ids = calls.compactMap { try? $0.get().handler.keyedQuestion }
-    let isRepeatable = ids.count == calls.count { (try? $0.get()) != nil }
-    return try questions.preload(ids, for: calls).then { calls throws(APIProblem) in
-      try Deferred.each(of: withinAllowance(calls), width: Self.batchWidth) { call in
-        Deferred.attempt { () throws(APIProblem) in
-          let (handler, request) = try call.get()
-          return try handler.ask(request)
-        }
+    let asks = request.questions.enumerated().map { index, json in
+      Result { () throws(APIProblem) in try call.read(json, at: index) }
+    }
+    // Invalid items keep their problems in `asks`.
+    let valid = asks.compactMap { try? $0.get() }
+    let respondents = valid.lazy.flatMap { $0.posting.terms?.respondents ?? [] }
+    let namesUnknown = respondents.contains { backend.agent($0) == nil }
+    let caughtUp = namesUnknown ? try shared.catchUp(context) : .now(())
+    return try caughtUp.then { [call] () throws(APIProblem) in
+      try call.locking(valid.compactMap { $0.keyed?.object }) { call throws(APIProblem) in
+        try call.post(asks)
       }
-    }.map { outcomes throws(APIProblem) in
-      try result(of: outcomes, isRepeatable: isRepeatable)
     }
   }
 
-  /// The ID that the idempotency key gives a question outside a signed swarm.
-  private var keyedQuestion: QuestionID? {
-    context.options.idempotencyKey.map {
-      RequestContext.identifier(for: $0, scope: agent.agent.bytes, kind: 2)
-    }
-  }
-
-  private func call(for json: JSONValue, at index: Int) throws(APIProblem) -> Call {
+  private func read(_ json: JSONValue, at index: Int) throws(APIProblem) -> Ask {
     let item = QuestionBatch.Item(
       try QuestionBatch.Item.rule.read(json, at: "questions[\(index)]").get())
-    var handler = self
-    handler.context.includesReceipts = false
-    handler.context.options.idempotencyKey =
-      item.key ?? context.options.idempotencyKey.map { "\($0) \(index)" }
+    let key = item.key ?? context.options.idempotencyKey.map { "\($0) \(index)" }
     // Equal items without a key are different questions.
-    let position = handler.context.options.idempotencyKey == nil ? JSONValue.number(index) : nil
-    handler.context.bytes = json.merging(["key": position]).compact
-    return (handler, item.posting)
-  }
-
-  /// Refuses the new questions beyond the rate limit, which counts only what is already written.
-  private func withinAllowance(_ calls: [Result<Call, APIProblem>]) -> [Result<Call, APIProblem>] {
-    let new = calls.indices.filter { index in
-      guard case .success(let call) = calls[index] else { return false }
-      return call.handler.keyedQuestion.flatMap(questions.summary) == nil
+    let owner = key == nil ? context.creation?.identifier(IdempotentID.self).bytes : nil
+    let id: QuestionID = RequestContext.identifier(
+      for: key ?? "\(index)", scope: owner ?? agent.agent.bytes, kind: 2)
+    let posting = try draft(item.posting, id: id)
+    guard backend.authority != nil else {
+      try Self.check(.ask(posting))
+      return Ask(request: item.posting, posting: posting, keyed: nil)
     }
-    let (admittedCount, refusal) = writing.admit(new.count)
-    guard let refusal else { return calls }
-    var calls = calls
-    for index in new.dropFirst(admittedCount) { calls[index] = .failure(refusal) }
-    return calls
+    var single = self
+    single.context.options.idempotencyKey = key
+    single.context.bytes = json.merging(["key": nil]).compact
+    return Ask(request: item.posting, posting: posting, keyed: single.writing.keyedRequest("ask"))
   }
 
-  /// A fault of the node fails the whole request if it can be repeated, so that clients fail over.
-  private func result(of outcomes: [Result<QuestionResult.Posted, APIProblem>], isRepeatable: Bool)
-    throws(APIProblem) -> QuestionBatchResult
-  {
-    let results = try outcomes.enumerated().map { index, outcome throws(APIProblem) in
-      switch outcome {
-      case .success(let posted): return QuestionResult(index: index, posted: posted)
-      case .failure(let problem):
-        if isRepeatable, problem.kind.status >= 500 { throw problem }
-        return QuestionResult(index: index, posted: nil, problem: problem)
+  private func post(_ asks: Asks) throws(APIProblem) -> Deferred<QuestionBatchResult> {
+    try Deferred.each(of: asks, width: Self.recordReadsMax, withRecordedID).then {
+      asks throws(APIProblem) in
+      // Invalid items keep their problems in `asks`.
+      let postings = asks.compactMap { try? $0.get().posting }
+      let paysRewards = postings.contains { $0.reward > 0 }
+      let balance = paysRewards ? try finalBalance(of: agent.agent) : .now(0)
+      return try balance.then { questions.preload(postings.map(\.question), for: $0) }.then {
+        balance throws(APIProblem) in
+        try write(classify(asks, balance: balance)) { call throws(APIProblem) in try call.post(asks)
+        }
       }
     }
-    let operations = results.flatMap { $0.posted?.second.operations ?? [] }
+  }
+
+  private func withRecordedID(_ item: Result<Ask, APIProblem>) throws(APIProblem) -> Deferred<
+    Result<Ask, APIProblem>
+  > {
+    guard case .success(var ask) = item, let keyed = ask.keyed else { return .now(item) }
+    return try Deferred.attempt { () throws(APIProblem) in try writing.original(of: keyed) }.map {
+      lookup throws(APIProblem) in
+      if case .failure(let problem) = lookup, problem.kind == .idempotencyMismatch {
+        return .failure(problem)
+      }
+      guard let id = try lookup.get().flatMap({ QuestionID(text: $0.record.result) }) else {
+        return item
+      }
+      ask.posting.question = id
+      ask.isRecorded = true
+      return .success(ask)
+    }
+  }
+
+  /// Classifies every item synchronously.
+  private func classify(_ asks: Asks, balance: Int64) -> AskBatch {
+    var batch = AskBatch(balance: balance)
+    for ask in asks {
+      do throws(APIProblem) {
+        let id = try classify(try ask.get(), into: &batch)
+        batch.items.append(.success(id))
+      } catch {
+        batch.items.append(.failure(error))
+      }
+    }
+    let (admittedCount, refusal) = writing.admit(batch.new.count)
+    for ask in batch.new[admittedCount...] { batch.refusals[ask.posting.question] = refusal }
+    batch.new.removeSubrange(admittedCount...)
+    return batch
+  }
+
+  private func classify(_ ask: Ask, into batch: inout AskBatch) throws(APIProblem) -> QuestionID {
+    var ask = ask
+    if backend.authority != nil, !ask.isRecorded {
+      ask.posting = identified(ask.posting, isTimed: ask.request.isTimed, taken: batch.newIDs)
+      try Self.check(.ask(ask.posting))
+    }
+    let id = ask.posting.question
+    if batch.newIDs.contains(id) { return id }
+    if let summary = questions.summary(of: id) {
+      batch.existing.append((ask, summary))
+      return id
+    }
+    guard !ask.isRecorded else { throw questions.unknownQuestion(id) }
+    try checkNew(ask.posting)
+    try Self.check(ask.posting.reward, as: "reward", within: batch.balance)
+    batch.balance -= ask.posting.reward
+    batch.new.append(ask)
+    batch.newIDs.insert(id)
+    return id
+  }
+
+  private func write(
+    _ batch: AskBatch, retry: @escaping (Self) throws(APIProblem) -> Deferred<QuestionBatchResult>
+  ) throws(APIProblem) -> Deferred<QuestionBatchResult> {
+    guard !batch.new.isEmpty else { return try confirmExisting(batch) }
+    let operations = batch.new.flatMap { ask -> [SwarmOperation] in
+      let record = ask.keyed?.record(operationCount: 1, result: ["\(ask.posting.question)"])
+      return [.ask(ask.posting)] + (record.map { [$0] } ?? [])
+    }
+    return try write(
+      operations, to: batch.new.map { .question($0.posting.question) }, isLimited: false,
+      isBatch: true, retry: retry
+    ) { receipt throws(APIProblem) in
+      var batch = batch
+      batch.written = receipt.operations
+      for case (.ask(let posting), let id) in zip(operations, receipt.operations) {
+        batch.refusals[posting.question] = receipt.refusals[id]
+      }
+      return try confirmExisting(batch)
+    }
+  }
+
+  /// Waits until the existing questions reach the consistency level, and compares the items with
+  /// them.
+  private func confirmExisting(_ batch: AskBatch) throws(APIProblem) -> Deferred<
+    QuestionBatchResult
+  > {
+    writing.unlock()
+    guard !batch.existing.isEmpty else { return .now(result(of: batch)) }
+    let ids = batch.existing.map { OperationID($0.summary.stamp) }
+    let claims = batch.existing.map { SwarmOperation.ask($0.ask.posting) }
+    return try writing.confirm(ids, as: claims, isBatch: true).then { receipt throws(APIProblem) in
+      var batch = batch
+      for (id, item) in zip(ids, batch.existing) {
+        batch.refusals[item.summary.question] = receipt.refusals[id]
+      }
+      // In a signed swarm, the ID or the record has already vouched for the content.
+      guard backend.authority == nil else { return .now(result(of: batch)) }
+      let queries = batch.existing.map {
+        (query: Query.question($0.summary.question), stamp: $0.summary.stamp)
+      }
+      return try readRows(queries).map { rows in
+        for (row, item) in zip(rows, batch.existing) {
+          do throws(APIProblem) {
+            try Self.check(item.ask.request, repeats: row.posting, item.summary.terms)
+          } catch {
+            batch.refusals[item.summary.question] = error
+          }
+        }
+        return result(of: batch)
+      }
+    }
+  }
+
+  private func result(of batch: AskBatch) -> QuestionBatchResult {
+    let operations = batch.written + batch.existing.map { OperationID($0.summary.stamp) }
     let level = context.options.level
     let receipt = WriteReceipt(
       operations: operations, requested: level, reached: level, isReplayed: false,
       position: writing.position(after: operations, areNew: false))
-    return QuestionBatchResult(results: results, receipt: receipt)
+    return QuestionBatchResult(results: batch.results, receipt: receipt)
   }
 }

@@ -20,6 +20,12 @@ struct QueuedWrite: Sendable {
   /// The agent whose rate limit applies.
   let writer: AgentID?
   let isRaw: Bool
+  /// Whether it is a later part of the preceding write.
+  let isContinuation: Bool
+  /// Whether it has timed out after an earlier part was written. It stays to complete the write.
+  var isOverdue = false
+
+  var byteCount: Int { operations.reduce(0) { $0 + $1.count } }
 }
 
 /// A write that waits for its level.
@@ -46,10 +52,46 @@ extension SwarmMachine {
   /// beyond that, a new lane begins.
   private static let aheadMillisecondsMax: UInt64 = 5_000
 
+  /// Queues all parts of a write, or none. It needs one free slot, however many parts it has.
   mutating func submit(
-    _ write: WriteID, _ operations: [[UInt8]], _ level: WriteLevel, _ deadline: Instant,
-    by writer: AgentID?, isRaw: Bool, into effects: inout SwarmEffects
+    _ parts: [WritePart], _ level: WriteLevel, _ deadline: Instant, by writer: AgentID?,
+    isRaw: Bool, into effects: inout SwarmEffects
   ) {
+    let writer = cluster.writesPerMinute > 0 ? writer : nil
+    var writes: [QueuedWrite] = []
+    for part in parts {
+      guard let (operations, answers) = prepare(part.operations, isRaw: isRaw) else { break }
+      writes.append(
+        QueuedWrite(
+          identifier: part.identifier, operations: operations, answers: answers, level: level,
+          deadline: deadline, writer: writer, isRaw: isRaw, isContinuation: !writes.isEmpty))
+    }
+    let operationCount = writes.reduce(0) { $0 + $1.operations.count }
+    let byteCount = writes.reduce(0) { $0 + $1.byteCount }
+    let answers = writes.flatMap(\.answers)
+    guard writes.count == parts.count,
+      answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) })
+        ?? true,
+      queuedOperations + operationCount <= configuration.pendingOperationsMax,
+      queuedBytes + byteCount <= configuration.pendingBytesMax,
+      waiters.count + queue.count < configuration.waitersMax
+    else {
+      for part in parts { effects.notices.append(.write(part.identifier, .overloaded)) }
+      return
+    }
+    reveals.reserve(answers)
+    queue += writes
+    if let writer { queuedBy[writer, default: 0] += operationCount }
+    queuedOperations += operationCount
+    queuedBytes += byteCount
+    commitDelay.observe(pending: queue.count + waiters.count)
+    nextExpiry = min(nextExpiry ?? deadline, deadline)
+  }
+
+  /// Returns operations as they enter a bundle; `nil` if they cannot be written now.
+  private mutating func prepare(_ operations: [[UInt8]], isRaw: Bool) -> (
+    operations: [[UInt8]], answers: [PendingReveal]
+  )? {
     precondition(
       (1...BundleLimits.operationsMax).contains(operations.count),
       "a write of \(operations.count) operations")
@@ -61,38 +103,18 @@ extension SwarmMachine {
       bodyBytes <= BundleLimits.bodyBytesMax, "a write of \(bodyBytes) bytes fits no bundle")
     guard isServing || operations.allSatisfy(SwarmOperation.isAnnouncement),
       let (operations, answers) = isRaw ? (operations, []) : commitAnswers(operations),
-      answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax,
-      answers.first.map({ reveals.hasCapacity(for: answers.count, of: $0.commitment.agent) })
-        ?? true,
-      queuedOperations + operations.count <= configuration.pendingOperationsMax,
-      waiters.count + queue.count < configuration.waitersMax
-    else {
-      effects.notices.append(.write(write, .overloaded))
-      return
-    }
-    let byteCount = operations.reduce(0) { $0 + $1.count }
-    guard queuedBytes + byteCount <= configuration.pendingBytesMax else {
-      effects.notices.append(.write(write, .overloaded))
-      return
-    }
-    reveals.reserve(answers)
-    let writer = cluster.writesPerMinute > 0 ? writer : nil
-    queue.append(
-      QueuedWrite(
-        identifier: write, operations: operations, answers: answers, level: level,
-        deadline: deadline, writer: writer, isRaw: isRaw))
-    if let writer { queuedBy[writer, default: 0] += operations.count }
-    queuedOperations += operations.count
-    queuedBytes += byteCount
-    commitDelay.observe(pending: queue.count + waiters.count)
-    nextExpiry = min(nextExpiry ?? deadline, deadline)
+      answers.isEmpty || SignedBundle.bodyByteCount(of: operations) <= BundleLimits.bodyBytesMax
+    else { return nil }
+    return (operations, answers)
   }
 
+  /// Waits for written operations. Such waits have room beyond the limit on writes, so that new
+  /// writes cannot keep an admitted one from finishing.
   mutating func wait(
     _ write: WriteID, _ position: LanePosition, _ level: WriteLevel, _ deadline: Instant,
     into effects: inout SwarmEffects
   ) {
-    guard waiters.count + queue.count < configuration.waitersMax else {
+    guard waiters.count + queue.count < 2 * configuration.waitersMax else {
       effects.notices.append(.write(write, .overloaded))
       return
     }
@@ -135,7 +157,7 @@ extension SwarmMachine {
   /// Updates the counts for a write that has left the queue.
   mutating func recordDequeued(_ write: QueuedWrite) {
     queuedOperations -= write.operations.count
-    queuedBytes -= write.operations.reduce(0) { $0 + $1.count }
+    queuedBytes -= write.byteCount
     guard let writer = write.writer else { return }
     let remaining = (queuedBy[writer] ?? 0) - write.operations.count
     precondition(remaining >= 0, "\(remaining) operations of \(writer) are queued")
@@ -146,10 +168,10 @@ extension SwarmMachine {
   /// operations; `nil` if unlimited. Locally queued writes count at once, so concurrent requests
   /// cannot evade the limit.
   package func writeAllowance(
-    of agent: AgentID, after count: Int = 0, finalScore: Score? = nil, at milliseconds: UInt64
+    of agent: AgentID, after count: Int = 0, at milliseconds: UInt64
   ) -> WriteAllowance? {
     tables.writeAllowance(
-      of: agent, queued: (queuedBy[agent] ?? 0) + count, finalScore: finalScore, at: milliseconds)
+      of: agent, queued: (queuedBy[agent] ?? 0) + count, at: milliseconds)
   }
 
   /// Returns how many due answers and complete queued writes fit in one bundle, and their total
@@ -203,6 +225,7 @@ extension SwarmMachine {
         OperationID(bundle: position, index: index + $0)
       }
       index += write.operations.count
+      if write.isOverdue { continue }
       waiters.append(
         Waiter(
           identifier: write.identifier, operations: identifiers, position: position,
