@@ -49,7 +49,7 @@ extension SwarmEvent {
     case .routes(let routes): 0x10d + UInt64(routes.assignments.count) << 16
     case .syncAwaited: 0x114
     case .comparePeer(let node): 0x10e ^ (node?.key.words.0 ?? 0) << 16
-    case .submit(let write, _, _, _, _, _): 0x108 + write.value << 16
+    case .submit(let write, _, _, _, _, _, _): 0x108 + write.value << 16
     case .awaitLevel(let write, _, _, _): 0x109 + write.value << 16
     case .durable(let sequence): 0x10a + sequence << 16
     case .headerLoaded(let header, _): header.digest.words.0
@@ -84,7 +84,7 @@ extension SwarmEvent {
     case .routes(let routes): "relays for \(routes.assignments.count) nodes"
     case .syncAwaited: "a read waits for the disk"
     case .comparePeer(let node): "compares with \(node?.key.short ?? "anyone")"
-    case .submit(let write, let operations, let level, _, _, _):
+    case .submit(let write, let operations, let level, _, _, _, _):
       "takes write \(write.value) of \(operations.count) for \(level.rawValue)"
     case .awaitLevel(let write, let position, let level, _):
       "waits as \(write.value) for \(position.number) at \(level.rawValue)"

@@ -43,7 +43,7 @@ struct FinalReadTests {
     #expect(reply.json["account"]?["right"]?.fixedPoint(scale: 6) == 1_500_000)
     #expect(reply.json["asOf"]?["height"]?.integer == 3)
     #expect(http.get("/v1/agents/\(ada.id)?consistency=local").json["score"] != nil)
-    #expect(http.get("/v1/agents/\(ada.id)?consistency=quorum").status == 422)
+    #expect(http.get("/v1/agents/\(ada.id)?consistency=ordered").status == 422)
   }
 
   @Test func `a question and its outcome are read from the final state`() throws {

@@ -113,7 +113,9 @@ extension PanelHandler {
   private func openOnce(
     _ request: ConsultationRequest, _ prompt: PrivateText, _ panel: PanelDefinition, body: [UInt8]
   ) throws(APIProblem) -> Deferred<Consultation> {
-    try once("consult", body: body) { call throws(APIProblem) in
+    try once("consult", body: body) { _ in
+      .panel(.consult(request))
+    } perform: { call throws(APIProblem) in
       try call.open(request, prompt, panel, joins: true)
     } replay: { original throws(APIProblem) in
       try load(original.values.first.flatMap { ConsultationID(text: $0) } ?? request.id)

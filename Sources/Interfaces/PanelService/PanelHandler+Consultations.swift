@@ -61,8 +61,8 @@ extension Endpoint<PanelHandler> {
       "listConsultations",
       .init(.get, "/v1/panels/{panel}/consultations", sdk: "consultations.list"),
       "Lists a panel's consultations, newest first. Pages of up to 20 include the questions.",
-      .openOrBearer, .ledger, policy: .read(of: .swarm), problems: [.notFound, .notReady],
-      PanelHandler.listConsultations),
+      .openOrBearer, .ledger, policy: .read(of: .swarm).ofPanels,
+      problems: [.notFound, .notReady], PanelHandler.listConsultations),
     Endpoint(
       "resolveConsultation",
       .init(
@@ -88,7 +88,7 @@ extension TypedEndpoint<PanelHandler, ConsultationQuery, ConsultationView> {
       "getConsultation",
       .init(.get, "/v1/consultations/{consultationId}", sdk: "consultations.get"),
       "Returns a consultation's progress or result.", .openOrBearer, .ledger,
-      policy: .read(of: .swarm).polled,
+      policy: .read(of: .swarm).polled.ofPanels.withoutRoundIfWaiting,
       problems: [.notFound, .notReady], $0)
   }
 }

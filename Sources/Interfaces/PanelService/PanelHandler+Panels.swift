@@ -94,10 +94,10 @@ extension Endpoint<PanelHandler> {
       PanelHandler.putPanel),
     Endpoint(
       "listPanels", .init(.get, "/v1/panels", sdk: "panels.list"), "Lists panels by name.", .open,
-      .ledger, policy: .read(of: .swarm), PanelHandler.listPanels),
+      .ledger, policy: .read(of: .swarm).ofPanels, PanelHandler.listPanels),
     Endpoint(
       "getPanel", .init(.get, "/v1/panels/{panel}", sdk: "panels.get"), "Returns a panel.", .open,
-      .ledger, policy: .read(of: .swarm), problems: [.notFound], PanelHandler.getPanel),
+      .ledger, policy: .read(of: .swarm).ofPanels, problems: [.notFound], PanelHandler.getPanel),
     Endpoint(
       "deletePanel", .init(.delete, "/v1/panels/{panel}", sdk: "panels.delete"),
       "Stops a panel from taking questions. Its history stays, and its owner keeps the name. The"

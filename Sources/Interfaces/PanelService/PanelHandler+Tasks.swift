@@ -35,13 +35,13 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "listTasks", .init(.get, "/v1/panels/{panel}/tasks", sdk: "panels.tasks"),
       "Lists the steps that wait for the calling member, oldest first.", .agent, .ledger,
-      policy: .read(of: .swarm).polled,
+      policy: .read(of: .swarm).polled.ofPanels.withoutRoundIfWaiting,
       problems: [.notFound, .forbidden, .notReady], PanelHandler.listTasks),
     Endpoint(
       "getTask",
       .init(.get, "/v1/consultations/{consultationId}/steps/{step}", sdk: "consultations.task"),
       "Returns a member's task: the prompt, and the other drafts without their authors.", .agent,
-      .ledger, policy: .read(of: .swarm),
+      .ledger, policy: .read(of: .swarm).ofPanels.withoutRound,
       problems: [.notFound, .forbidden, .questionClosed, .alreadySubmitted, .notReady],
       PanelHandler.getTask),
     Endpoint(

@@ -51,13 +51,6 @@ package struct AnswerText: Request {
 
   /// The fields of an answer in a debate, which has no stake.
   static let unstakedFields = fields.filter { !["stake", "pass"].contains($0.rule.name) }
-
-  /// Whether both answers are equal byte for byte.
-  func isSame(as other: AnswerText) -> Bool {
-    value.isSame(as: other.value) && content.isSame(as: other.content)
-      && reasoning.isSame(as: other.reasoning) && confidence == other.confidence
-      && stake == other.stake
-  }
 }
 
 extension AnswerText {
@@ -115,17 +108,6 @@ extension AnswerText {
 extension AnswerRow {
   /// The answer's text; empty until it is revealed.
   package var text: AnswerText { AnswerText(stored: posting) }
-
-  /// Whether the row has the operation's answer, or a commitment to it.
-  func isSame(as operation: SwarmOperation) -> Bool {
-    switch operation {
-    case .answer(let posting): text.isSame(as: AnswerText(posting))
-    case .reveal(let answer):
-      isHidden ? key == answer.commitment.key : text.isSame(as: AnswerText(answer.posting))
-    default:
-      false
-    }
-  }
 }
 
 /// The API representation of an answer.

@@ -3,6 +3,7 @@ package import Crypto
 package import Operations
 package import Primitives
 package import Records
+package import SwarmQueries
 package import SwarmState
 
 /// The node's clocks, its event loop and its protocol version.
@@ -38,7 +39,7 @@ extension ClockBackend {
 }
 
 /// The agents, members and settings that authentication depends on.
-package protocol AccessBackend: ClockBackend {
+package protocol AccessBackend: QuorumBackend {
   /// Returns the registered agent with a token.
   func agent(forTokenDigest digest: Digest) -> AgentSummary?
   /// Returns a registered agent.
@@ -71,7 +72,9 @@ package protocol AccessBackend: ClockBackend {
 }
 
 /// The node's own lane.
-package protocol WriteBackend: ClockBackend {
+package protocol WriteBackend: QuorumBackend {
+  /// Reads the live tables in place. `read` must not call the backend.
+  func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value
   /// Returns an agent's rate limit allowance after `count` more operations; `nil` if unlimited.
   func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance?
   /// Returns the times at which a recent bundle of the lane was sent to storage and became durable.
@@ -109,16 +112,22 @@ extension WriteBackend {
   }
 }
 
-/// The receipts of the final ledger.
+/// The results of operations in the final ledger.
 package protocol ReceiptBackend: AnyObject {
   /// The last height that is executed here, and durable.
   var executedHeight: UInt64 { get }
+  /// Whether this node has executed an operation. `finalSummary` then reflects its result.
+  func hasExecuted(_ stamp: OperationStamp) -> Bool
   /// Signs a receipt for each operation, in order; `nil` for one that is not executed below a
   /// finalized cut. With `onlyIfRejected`, returns an empty list and signs nothing if all were
   /// accepted.
   func receipts(
     for operations: [OperationID], onlyIfRejected: Bool,
     completion: @escaping (Result<[OperationReceipt?], ReadFault>) -> Void)
+  /// Reads rows of the final state, all queries from one snapshot.
+  func finalRows(
+    _ queries: [FinalRowQuery],
+    completion: @escaping (Result<FinalRows, ReadFault>) -> Void)
 }
 
 /// The records of requests that came with an idempotency key.

@@ -1,9 +1,9 @@
 package import ExecutionCore
-package import Operations
+internal import Operations
 package import Primitives
 package import Records
 package import ServiceKit
-package import SwarmQueries
+internal import SwarmQueries
 
 /// The API's interface to the node's final ledger.
 ///
@@ -17,9 +17,6 @@ package protocol LedgerBackend: ReceiptBackend {
 
   /// The time after an erasure within which its texts leave this node's files.
   var erasureMilliseconds: UInt64 { get }
-
-  /// Whether this node has executed an operation. `finalSummary` then reflects its result.
-  func hasExecuted(_ stamp: OperationStamp) -> Bool
 
   /// Returns up to `count` (1 to 64) consecutive final blocks, starting at height `first`; fewer,
   /// or none, at the end of the chain.
@@ -57,11 +54,6 @@ package protocol LedgerBackend: ReceiptBackend {
 
   /// Asks the connected hosts when and from whom they received a bundle.
   func hops(of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void)
-
-  /// Reads rows of the final state, all queries from one snapshot.
-  func finalRows(
-    _ queries: [FinalRowQuery],
-    completion: @escaping (Result<FinalRows, ReadFault>) -> Void)
 }
 
 /// A node's view of its chain.

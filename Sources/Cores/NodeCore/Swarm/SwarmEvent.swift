@@ -17,6 +17,17 @@ package struct WriteID: Hashable, Comparable, Sendable {
   package static func < (left: WriteID, right: WriteID) -> Bool { left.value < right.value }
 }
 
+/// Encoded operations that fit one bundle.
+package struct WritePart: Sendable {
+  let identifier: WriteID
+  let operations: [[UInt8]]
+
+  package init(_ identifier: WriteID, _ operations: [[UInt8]]) {
+    self.identifier = identifier
+    self.operations = operations
+  }
+}
+
 /// An input to a swarm's core.
 package enum SwarmEvent: Sendable {
   /// The cluster view changed.
@@ -41,10 +52,11 @@ package enum SwarmEvent: Sendable {
   case comparePeer(NodeID?)
   /// Encoded operations to write as one group, with their agent, if any. Reveal operations are
   /// first written as commitments, and revealed when their questions close. Raw operations are
-  /// written unchanged, and verified like a peer's.
+  /// written unchanged, and verified like a peer's. A write that exceeds a bundle is `followedBy`
+  /// its other parts, and all are admitted or none.
   case submit(
     WriteID, operations: [[UInt8]], level: WriteLevel, deadline: Instant, by: AgentID? = nil,
-    isRaw: Bool = false)
+    isRaw: Bool = false, followedBy: [WritePart] = [])
   /// A wait for operations that were written before, here or elsewhere.
   case awaitLevel(WriteID, LanePosition, level: WriteLevel, deadline: Instant)
   /// Every batch up to this one is durable.

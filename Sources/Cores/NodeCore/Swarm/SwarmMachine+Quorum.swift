@@ -74,13 +74,13 @@ extension SwarmMachine {
     waiters.removeSubrange(pendingCount...)
   }
 
-  /// Reports the writes that have timed out. Their outcome is unknown, except for those still
-  /// queued, which are never written.
+  /// Reports the writes that have timed out. Their outcome is unknown, except for those that
+  /// are still queued whole, which are never written.
   mutating func expireWrites(at now: Moment, into effects: inout SwarmEffects) {
     completeWaiters(into: &effects)
     expireQueue(at: now, into: &effects)
     expireWaiters(at: now, into: &effects)
-    let queueDeadline = queue.lazy.map(\.deadline).min()
+    let queueDeadline = queue.lazy.filter { !$0.isOverdue }.map(\.deadline).min()
     let waiterDeadline = waiters.lazy.map(\.deadline).min()
     nextExpiry = [queueDeadline, waiterDeadline].compactMap(\.self).min()
   }
@@ -88,8 +88,15 @@ extension SwarmMachine {
   private mutating func expireQueue(at now: Moment, into effects: inout SwarmEffects) {
     guard queue.contains(where: { $0.deadline <= now.instant }) else { return }
     var pendingWrites: [QueuedWrite] = []
-    for write in queue {
-      if write.deadline > now.instant {
+    // Only the parts at the head of the queue can continue a write that has begun.
+    var hasBegun = true
+    for var write in queue {
+      if !write.isContinuation { hasBegun = false }
+      if hasBegun, write.deadline <= now.instant, !write.isOverdue {
+        write.isOverdue = true
+        effects.notices.append(.write(write.identifier, .undecided(reached: nil, [])))
+      }
+      if write.deadline > now.instant || hasBegun {
         pendingWrites.append(write)
         continue
       }
