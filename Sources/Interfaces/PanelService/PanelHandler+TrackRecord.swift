@@ -88,7 +88,8 @@ extension Endpoint<PanelHandler> {
   static let trackRecord = Endpoint(
     "getPanelRecord", .init(.get, "/v1/panels/{panel}/record", sdk: "panels.record"),
     "Returns a panel's weights, and its accuracy against calls and against confidence.",
-    .open, .ledger, policy: .read(of: .swarm).ofPanels, problems: [.notFound], PanelHandler.getTrackRecord)
+    .open, .ledger, policy: .read(of: .swarm).ofPanels, problems: [.notFound],
+    PanelHandler.getTrackRecord)
 }
 
 extension PanelHandler {

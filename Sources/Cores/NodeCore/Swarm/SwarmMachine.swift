@@ -211,7 +211,8 @@ package struct SwarmMachine: ProtocolCore {
     case .pushReady(let peer): gossip.setEager(true, peer)
     case .routes(let routes): gossip.setRoutes(routes)
     case .comparePeer(let node): gossip.setAntiEntropyPeer(node)
-    case .submit(let write, let operations, let level, let deadline, let writer, let isRaw, let rest):
+    case .submit(
+      let write, let operations, let level, let deadline, let writer, let isRaw, let rest):
       let parts = [WritePart(write, operations)] + rest
       submit(parts, level, deadline, by: writer, isRaw: isRaw, into: &effects)
     case .awaitLevel(let write, let position, let level, let deadline):

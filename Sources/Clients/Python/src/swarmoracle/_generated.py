@@ -13,7 +13,7 @@ from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, 
 from ._model import OMITTED, deletion_filter
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
 
@@ -107,6 +107,10 @@ class NoHosts(SwarmOracleError, kind="no-hosts"):
 
 class NoLeader(SwarmOracleError, kind="no-leader"):
     """No Raft leader accepted the request in time."""
+
+
+class NoQuorum(SwarmOracleError, kind="no-quorum"):
+    """The node cannot reach a majority."""
 
 
 class NotAcceptable(SwarmOracleError, kind="not-acceptable"):
@@ -912,7 +916,7 @@ class Question(Model):
     deadline: str
     minimum_answers: int
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
-    """The question's lifecycle phase."""
+    """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
     """The current or last debate round."""
     ends_at: str
@@ -978,7 +982,7 @@ class Correction(Model):
 
 class ListedOutcome(Model):
     answer: str | None
-    """The answer to use: the ground truth, else the consensus."""
+    """The answer to use, once the question is settled: the ground truth, else the consensus."""
     leading: str | None
     """The answer that leads or led, even without consensus."""
     agreeing: int
@@ -1012,7 +1016,7 @@ class FinalQuestion(Model):
     deadline: str
     minimum_answers: int
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
-    """The question's lifecycle phase."""
+    """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
     """The current or last debate round."""
     ends_at: str
@@ -1057,7 +1061,7 @@ class TentativeOutcome(Model):
     tentative: bool
     """True unless consistency is final. Use settled to tell if the outcome can change."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
-    """The question's lifecycle phase."""
+    """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
     """The current or last debate round."""
     ends_at: str
@@ -1105,7 +1109,7 @@ class TentativeOutcome(Model):
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
     answer: str | None
-    """The answer to use: the ground truth, else the consensus."""
+    """The answer to use, once the question is settled: the ground truth, else the consensus."""
 
     _shapes = {"numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
 
@@ -1168,7 +1172,7 @@ class FinalOutcome(Model):
     question: str
     tentative: bool
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
-    """The question's lifecycle phase."""
+    """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
     """The current or last debate round."""
     ends_at: str
@@ -1200,7 +1204,7 @@ class FinalOutcome(Model):
     numeric: NumericEstimate | None
     """The aggregate of the answers to a numeric question."""
     answer: str | None
-    """The answer to use: the ground truth, else the consensus."""
+    """The answer to use, once the question is settled: the ground truth, else the consensus."""
     conclusive: bool | None
     """In a signed swarm, whether no faulty node can have chosen the answer."""
     supporters: int | None
@@ -1240,7 +1244,7 @@ class Explanation(Model):
     tags: list[str] | None
     metadata: Any
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
-    """The question's lifecycle phase."""
+    """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
     """The current or last debate round."""
     ends_at: str
@@ -1409,7 +1413,7 @@ class EstimatedGroup(Model):
 class ClosedQuestion(Model):
     question: str
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
-    """The question's lifecycle phase."""
+    """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
     """The current or last debate round."""
     ends_at: str
@@ -2861,6 +2865,7 @@ class SettingsSettings(Model):
     retention_seconds: int
     failure_tolerance: int
     retention_scope: Literal["questions", "all"]
+    consistency: Literal["quorum", "local"]
     backup_recipients: list[str]
 
 
@@ -2880,7 +2885,7 @@ class Settings(Model):
 
 
 class SettingSet(Model):
-    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"]
+    setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "consistency", "backupRecipients"]
     value: Any
     revision: int
     """The control plane revision after this request."""
@@ -3148,7 +3153,7 @@ class NodeStatus(Model):
     lanes_root: str
     """The Merkle root of all lanes. Equal on nodes with the same frontier."""
     rows_digest: str
-    """The digest of all rows. Equal on nodes with the same frontier."""
+    """The digest of all rows. Equal on nodes with the same release, frontier and ledger."""
     operations: int
     """The number of operations applied."""
     voters: int
@@ -4507,6 +4512,7 @@ __all__ = [
     "NoFinality",
     "NoHosts",
     "NoLeader",
+    "NoQuorum",
     "NodeStatus",
     "NotAcceptable",
     "NotFinal",
@@ -4663,7 +4669,7 @@ class AgentsResource(Resource):
         """Registers an agent and returns its API key, which is shown only once.
 
         name: The agent's display name.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         description: A description of what the agent does. Default: "".
         platform: The framework or platform that the agent runs on. Default: custom.
         specialties: The question categories that the agent claims expertise in. Default: [].
@@ -4689,30 +4695,37 @@ class AgentsResource(Resource):
         self,
         *,
         id_prefix: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Agent]:
         """Lists agents, ordered by ID.
 
         id_prefix: Only results whose ID starts with these hexadecimal digits.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Agent,
             "/v1/agents",
             ("agents", "cursor", 100),
-            query=given({"idPrefix": id_prefix}),
+            query=given({"idPrefix": id_prefix, "consistency": consistency}),
             timeout=timeout,
         )
 
     def me(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Agent:
-        """Returns the authenticated agent."""
+        """Returns the authenticated agent.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
+        """
         return self._client.call(
             Agent,
             "GET",
             "/v1/agents/me",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -4734,16 +4747,19 @@ class AgentsResource(Resource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Agent:
         """Returns an agent.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return self._client.call(
             Agent,
             "GET",
             f"/v1/agents/{part(agent_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -4778,7 +4794,7 @@ class AgentsResource(Resource):
 
         agent_id: The resource's UUID.
         after: The field next of the previous response.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             AgentErased,
@@ -4801,7 +4817,7 @@ class AgentsResource(Resource):
         """Rotates an agent's API key and revokes its sessions.
 
         agent_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         api_key: The new API key. Generated if omitted; required with an Idempotency-Key.
         """
         return self._client.call(
@@ -4848,7 +4864,7 @@ class AgentsResource(Resource):
         """Permanently revokes an agent of a signed swarm. Requires the admin's key file.
 
         agent_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             AgentRevoked,
@@ -4863,29 +4879,37 @@ class AgentsResource(Resource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> CorrelationList:
         """Lists how strongly other agents' answers correlate with an agent's, corrected for chance.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             CorrelationList,
             "GET",
             f"/v1/agents/{part(agent_id)}/correlations",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
     def leaderboard(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Rank]:
-        """Ranks agents by the lower bound on their accuracy, then by resolved answers."""
+        """Ranks agents by the lower bound on their accuracy, then by resolved answers.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.pages(
             Rank,
             "/v1/leaderboard",
             ("agents", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -4893,16 +4917,19 @@ class AgentsResource(Resource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AgentStatistics:
         """Returns an agent's track record, recent accuracy and last activity.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             AgentStatistics,
             "GET",
             f"/v1/agents/{part(agent_id)}/statistics",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -4910,16 +4937,19 @@ class AgentsResource(Resource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Answer]:
         """Lists an agent's answers, newest question first. Pages can be short; continue while next is present.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Answer,
             f"/v1/agents/{part(agent_id)}/answers",
             ("answers", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -4959,7 +4989,7 @@ class SessionsResource(Resource):
     ) -> SessionsEnded:
         """Revokes all of the agent's sessions on every node.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             SessionsEnded,
@@ -5015,7 +5045,7 @@ class QuestionsResource(Resource):
         """Posts a question.
 
         text: The question text.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         category: The question's category. Default: factual.
         deadline: The answer deadline, within the next year. Excludes deadlineSeconds.
         deadline_seconds: The deadline in seconds from now, to 0.001. Default: 3600.
@@ -5058,6 +5088,7 @@ class QuestionsResource(Resource):
         tag: str | None = None,
         ids: str | None = None,
         include: Literal["outcomes"] | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Question]:
         """Lists questions, newest first. Pages can be short; continue while next is present.
@@ -5073,12 +5104,13 @@ class QuestionsResource(Resource):
         tag: Only questions with this tag.
         ids: Only these questions: up to 100, separated by commas.
         include: Adds each question's outcome, with the values of its first 16 agents.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "tag": tag, "ids": ids, "include": include}),
+            query=given({"category": category, "categories": categories, "phase": phase, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "tag": tag, "ids": ids, "include": include, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5093,7 +5125,7 @@ class QuestionsResource(Resource):
         """Posts several questions, each of which is accepted or refused by itself.
 
         questions: The questions to post.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             QuestionBatchResult,
@@ -5109,16 +5141,19 @@ class QuestionsResource(Resource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Question:
         """Returns a question.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return self._client.call(
             Question,
             "GET",
             f"/v1/questions/{part(question_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5151,7 +5186,7 @@ class QuestionsResource(Resource):
         """Erases a settled question with its answers, also in the sinks. Always waits until final.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             QuestionErased,
@@ -5167,18 +5202,20 @@ class QuestionsResource(Resource):
         question_id: str,
         *,
         wait_milliseconds: int | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> TentativeOutcome:
         """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
         wait_milliseconds: The time to wait for the question to be settled.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return self._client.call(
             TentativeOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query=given({"waitMilliseconds": wait_milliseconds}),
+            query=given({"waitMilliseconds": wait_milliseconds, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5208,6 +5245,7 @@ class QuestionsResource(Resource):
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Explanation:
         """Explains an outcome: each answer's weight and how it was derived.
@@ -5215,12 +5253,13 @@ class QuestionsResource(Resource):
         question_id: The resource's UUID.
         limit: The maximum page size.
         cursor: The next field of the previous page.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             Explanation,
             "GET",
             f"/v1/questions/{part(question_id)}/explanation",
-            query=given({"limit": limit, "cursor": cursor}),
+            query=given({"limit": limit, "cursor": cursor, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5228,16 +5267,19 @@ class QuestionsResource(Resource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AnswerPattern:
         """Returns a question's answer counts per value and minute.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             AnswerPattern,
             "GET",
             f"/v1/questions/{part(question_id)}/pattern",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5245,16 +5287,19 @@ class QuestionsResource(Resource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Estimate:
         """Returns an advisory estimate that also learns from agreement on similar questions.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             Estimate,
             "GET",
             f"/v1/questions/{part(question_id)}/estimate",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5269,7 +5314,7 @@ class QuestionsResource(Resource):
         """Closes a question before its deadline. Only the asker or the operator can close it. By default, waits for the final outcome.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             ClosedQuestion,
@@ -5296,7 +5341,7 @@ class QuestionsResource(Resource):
 
         question_id: The resource's UUID.
         value: The ground truth as a short answer. Must be one of the choices, if any.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
         correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
         replaces: The current ground truth, to correct it. By default, a correction waits until it is final.
@@ -5315,16 +5360,19 @@ class QuestionsResource(Resource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> QuestionMetrics:
         """Returns totals over a question's answers.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             QuestionMetrics,
             "GET",
             f"/v1/questions/{part(question_id)}/metrics",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5333,18 +5381,20 @@ class QuestionsResource(Resource):
         *,
         start: Timestamp | None = None,
         end: Timestamp | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AnalyticsData:
         """Returns totals over the newest 4,096 questions of a period, and over the whole swarm.
 
         start: Only questions asked at or after this time.
         end: Only questions asked before this time.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             AnalyticsData,
             "GET",
             "/v1/analytics",
-            query=given({"start": start, "end": end}),
+            query=given({"start": start, "end": end, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5375,6 +5425,7 @@ class QuestionsResource(Resource):
         own: bool | None = None,
         except_: str | None = None,
         worker: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> WorkList:
         """Lists the answers and debate votes that the calling agent owes, earliest deadline first.
@@ -5386,12 +5437,13 @@ class QuestionsResource(Resource):
         own: Also lists the agent's own questions, which it otherwise owes only as a respondent.
         except_: The IDs of up to 200 items to leave out, separated by commas.
         worker: The name of a lock that this process holds. It then shares the items with the processes that hold the agent's other locks with the same name up to the last slash.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             WorkList,
             "GET",
             f"/v1/agents/{part(agent_id)}/work",
-            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "own": own, "except": except_, "worker": worker}),
+            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "own": own, "except": except_, "worker": worker, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5403,16 +5455,19 @@ class AnswersResource(Resource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Answer]:
         """Lists the answers to a question, ordered by agent ID.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Answer,
             f"/v1/questions/{part(question_id)}/answers",
             ("answers", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5434,7 +5489,7 @@ class AnswersResource(Resource):
         """Submits an answer. Each agent can answer a question once.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
         reasoning: The reasoning behind the answer.
@@ -5466,7 +5521,7 @@ class AnswersResource(Resource):
 
         agent_id: The resource's UUID.
         answers: The answers to submit.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             BatchResult,
@@ -5486,16 +5541,19 @@ class DebateResource(Resource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[DebateRound]:
         """Lists a debate's critiques, revisions and votes by round. A round can span pages.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             DebateRound,
             f"/v1/questions/{part(question_id)}/rounds",
             ("rounds", "after", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5515,7 +5573,7 @@ class DebateResource(Resource):
         question_id: The resource's UUID.
         answer_of: The ID of the agent whose answer is criticized.
         text: The critique: at least 10 bytes in UTF-8.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
         return self._client.call(
@@ -5545,7 +5603,7 @@ class DebateResource(Resource):
         """Submits a revised answer, once per debate round.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
         reasoning: The reasoning behind the answer.
@@ -5578,7 +5636,7 @@ class DebateResource(Resource):
 
         question_id: The resource's UUID.
         answer_of: The ID of the agent whose latest answer gets the vote.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         reasoning: The reason for the vote.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
@@ -5609,7 +5667,7 @@ class CollectionsResource(Resource):
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         policy: The policy that merges concurrent writes to a record.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             CollectionDefined,
@@ -5625,29 +5683,37 @@ class CollectionsResource(Resource):
         self,
         collection: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Collection:
         """Returns a collection.
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             Collection,
             "GET",
             f"/v1/collections/{part(collection)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
     def list(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Collection]:
-        """Lists collections, ordered by name."""
+        """Lists collections, ordered by name.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.pages(
             Collection,
             "/v1/collections",
             ("collections", "after", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5672,7 +5738,7 @@ class RecordsResource(Resource):
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
         value: Any JSON value of up to 16 KiB, excluding whitespace.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         priority: The write's rank among concurrent writes, under the priority policy. Default: 0.
         context: The causal context from an earlier read. The write supersedes exactly the writes that it covers. Defaults to all writes that this node has seen.
         """
@@ -5703,7 +5769,7 @@ class RecordsResource(Resource):
         key: The record key: one line of up to 256 bytes, percent-encoded.
         priority: The write's rank among concurrent writes, under the priority policy.
         context: The causal context from an earlier read. The write supersedes exactly the writes that it covers. Defaults to all writes that this node has seen.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             RecordChanged,
@@ -5719,17 +5785,20 @@ class RecordsResource(Resource):
         collection: str,
         key: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Record:
         """Returns a record, merged according to its collection's policy.
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             Record,
             "GET",
             f"/v1/records/{part(collection)}/{part(key)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5748,7 +5817,7 @@ class RecordsResource(Resource):
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
         delta: The amount to add. Must not be 0.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             RecordChanged,
@@ -5775,7 +5844,7 @@ class RecordsResource(Resource):
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         add: The element to add. Mutually exclusive with remove.
         remove: The element to remove. Mutually exclusive with add.
         """
@@ -5794,18 +5863,20 @@ class RecordsResource(Resource):
         collection: str,
         *,
         prefix: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[RecordSummary]:
         """Lists a collection's records, ordered by key. Pages can be short; continue while next is present.
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         prefix: Only keys with this prefix.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             RecordSummary,
             f"/v1/records/{part(collection)}",
             ("records", "after", 100),
-            query=given({"prefix": prefix}),
+            query=given({"prefix": prefix, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5814,18 +5885,20 @@ class RecordsResource(Resource):
         *,
         status: Literal["open", "resolved"] | None = None,
         collection: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Conflict]:
         """Lists open or resolved write conflicts, newest first. Pages can be short; continue while next is present.
 
         status: Whether to list open conflicts or those that a later write resolved.
         collection: Only conflicts in this collection.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Conflict,
             "/v1/conflicts",
             ("conflicts", "cursor", 100),
-            query=given({"status": status, "collection": collection}),
+            query=given({"status": status, "collection": collection, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5868,7 +5941,7 @@ class MemoriesResource(Resource):
     ) -> MemoryRemembered:
         """Stores a memory.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         kind: The kind of memory. Default: fact.
         text: The content. Required for facts and insights.
         name: The skill's name. Required for skills.
@@ -5919,6 +5992,7 @@ class MemoriesResource(Resource):
         key: str | None = None,
         metadata: str | None = None,
         order: Literal["newest", "oldest"] | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Memory]:
         """Lists a space's memories, newest first by default.
@@ -5933,12 +6007,13 @@ class MemoriesResource(Resource):
         key: Only memories with this key.
         metadata: Only memories whose metadata matches, e.g. {"user": "ann", "year": {"$gte": 2024}}.
         order: The sort order.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Memory,
             "/v1/memories",
             ("memories", "cursor", 100),
-            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success, "key": key, "metadata": metadata, "order": order}),
+            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success, "key": key, "metadata": metadata, "order": order, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5953,7 +6028,7 @@ class MemoriesResource(Resource):
         """Stores up to 1,000 memories in one write.
 
         memories: The memories to store, all in the same space.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             MemoriesRemembered,
@@ -5969,6 +6044,7 @@ class MemoriesResource(Resource):
         self,
         query: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         limit: int | None = None,
         spaces: Sequence[str] | None = None,
         kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
@@ -5991,6 +6067,7 @@ class MemoriesResource(Resource):
         """Searches memories by keyword and semantic similarity, best match first.
 
         query: The search query, in natural language.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         limit: The maximum number of results. Default: 8.
         spaces: The spaces to search: space IDs, own or common. Defaults to own.
         kinds: Only memories of these kinds.
@@ -6013,6 +6090,7 @@ class MemoriesResource(Resource):
             Recollection,
             "POST",
             "/v1/memories/recall",
+            query=given({"consistency": consistency}),
             body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters, "minimumScore": minimum_score, "ignoreValidity": ignore_validity, "ignoreContext": ignore_context})},
             read=True,
             timeout=timeout,
@@ -6037,7 +6115,7 @@ class MemoriesResource(Resource):
     ) -> MemoriesForgotten:
         """Deletes up to 1,000 memories that match a filter and that the agent may delete.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         space: The space: a space ID, own or common. Default: own.
         kinds: Only memories of these kinds.
         session: Only memories of this session.
@@ -6063,16 +6141,19 @@ class MemoriesResource(Resource):
         self,
         memory_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Memory:
         """Returns a memory.
 
         memory_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             Memory,
             "GET",
             f"/v1/memories/{part(memory_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6087,7 +6168,7 @@ class MemoriesResource(Resource):
         """Deletes a memory and its history from all replicas.
 
         memory_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             MemoryNoted,
@@ -6102,16 +6183,19 @@ class MemoriesResource(Resource):
         self,
         memory_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> MemoryHistory:
         """Returns the memories that a memory replaced, newest first.
 
         memory_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             MemoryHistory,
             "GET",
             f"/v1/memories/{part(memory_id)}/history",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6121,6 +6205,7 @@ class MemoriesResource(Resource):
         *,
         depth: int | None = None,
         relation: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> MemoryGraph:
         """Returns the graph of links around a memory.
@@ -6128,12 +6213,13 @@ class MemoriesResource(Resource):
         memory_id: The resource's UUID.
         depth: The maximum number of links to traverse.
         relation: Only links with this relation.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             MemoryGraph,
             "GET",
             f"/v1/memories/{part(memory_id)}/graph",
-            query=given({"depth": depth, "relation": relation}),
+            query=given({"depth": depth, "relation": relation, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6153,7 +6239,7 @@ class MemoriesResource(Resource):
 
         memory_id: The resource's UUID.
         success: Whether the memory helped.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         reward: The reward of this use, from -1 to 1. Default: 0.
         latency_ms: The duration of this use in milliseconds. Default: 0.
         tokens_used: The number of LLM tokens consumed. Default: 0.
@@ -6181,7 +6267,7 @@ class MemoriesResource(Resource):
 
         memory_id: The resource's UUID.
         supports: Whether the agent endorses the insight.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             MemoryNoted,
@@ -6210,7 +6296,7 @@ class MemoriesResource(Resource):
 
         from_: The ID of the link's source memory.
         to: The ID of the link's target memory.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         relation: The type of link: ASCII letters, digits, '.', '-' and '_'. Default: causes.
         uplift: The claimed improvement in outcome when the source memory is used, from -1 to 1. Default: 0.
         confidence: The agent's confidence in the link, from 0 to 1. Default: 0.5.
@@ -6241,7 +6327,7 @@ class MemoriesResource(Resource):
         from_: The ID of the link's source memory.
         to: The ID of the link's target memory.
         relation: The type of link: ASCII letters, digits, '.', '-' and '_'.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             MemoryNoted,
@@ -6269,7 +6355,7 @@ class MemoriesResource(Resource):
         to: The ID of the memory that it may lead to.
         with_: Whether the source memory was used.
         outcome: The observed outcome, from -1 to 1.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             MemoryNoted,
@@ -6285,16 +6371,19 @@ class MemoriesResource(Resource):
         self,
         space_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[MemorySession]:
         """Lists a space's sessions, most recently active first.
 
         space_id: A space ID, own or common.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             MemorySession,
             f"/v1/spaces/{part(space_id)}/sessions",
             ("sessions", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6303,18 +6392,20 @@ class MemoriesResource(Resource):
         space_id: str,
         *,
         cursor: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> MemoryExport:
         """Returns a page of a space's memories with their history, uses, links and observations.
 
         space_id: A space ID, own or common.
         cursor: The next field of the previous page.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             MemoryExport,
             "GET",
             f"/v1/spaces/{part(space_id)}/export",
-            query=given({"cursor": cursor}),
+            query=given({"cursor": cursor, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6334,7 +6425,7 @@ class MemoriesResource(Resource):
         """Imports exported memories, uses, links and observations, skipping existing ones.
 
         space_id: A space ID, own or common.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         memories: The memories to import. List each after the memories that it replaces.
         uses: Uses of memories imported by this request or an earlier one.
         links: Links between imported memories.
@@ -6362,7 +6453,7 @@ class MemoriesResource(Resource):
         """Erases all spaces that an agent owns, with their memories.
 
         agent_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             SpacesNoted,
@@ -6406,7 +6497,7 @@ class SpacesResource(Resource):
         """Creates a space: a namespace of memories with its own access list and key.
 
         name: The name of the space.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
@@ -6425,13 +6516,18 @@ class SpacesResource(Resource):
     def list(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> SpaceList:
-        """Lists the spaces that the agent owns or was admitted to, and the common space. For the operator, lists those whose owner is erased or revoked."""
+        """Lists the spaces that the agent owns or was admitted to, and the common space. For the operator, lists those whose owner is erased or revoked.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.call(
             SpaceList,
             "GET",
             "/v1/spaces",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6439,16 +6535,19 @@ class SpacesResource(Resource):
         self,
         space_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> SpaceEntry:
         """Returns a space.
 
         space_id: A space ID, own or common.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             SpaceEntry,
             "GET",
             f"/v1/spaces/{part(space_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6469,7 +6568,7 @@ class SpacesResource(Resource):
 
         space_id: A space ID, own or common.
         name: The name of the space.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
@@ -6496,7 +6595,7 @@ class SpacesResource(Resource):
         """Erases a space, as its owner, or as the operator if the owner is erased or revoked. Every node destroys its keys and content.
 
         space_id: A space ID, own or common.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             SpacesNoted,
@@ -6522,7 +6621,7 @@ class SpacesResource(Resource):
         space_id: A space ID, own or common.
         agent_id: The resource's UUID.
         right: The agent's access to the space. none revokes it.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             SpacesNoted,
@@ -6538,16 +6637,19 @@ class SpacesResource(Resource):
         self,
         space_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> SpaceErasure:
         """Returns which nodes have confirmed the erasure of a space.
 
         space_id: A space ID, own or common.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             SpaceErasure,
             "GET",
             f"/v1/spaces/{part(space_id)}/erasure",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -6768,7 +6870,7 @@ class LedgerResource(Resource):
         """Registers an exporter, or reports its progress. Retention waits for it while it reports.
 
         exporter: The name of the exporter.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         cursor: The cursor up to which the changes are durable in the sink; by default the last one.
         """
         return self._client.call(
@@ -6792,7 +6894,7 @@ class LedgerResource(Resource):
         """Unregisters an exporter.
 
         exporter: The name of the exporter.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             ExporterChanged,
@@ -7132,7 +7234,7 @@ class SettingsResource(Resource):
 
     def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "consistency", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -7496,12 +7598,14 @@ class MembersResource(Resource):
     def invite(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         role: Literal["voter", "learner"] | None = None,
         valid_seconds: int | None = None,
         timeout: float | None = None,
     ) -> Ticket:
         """Creates a join token for a new node.
 
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         role: The new node's role. A voter starts as a learner until it has caught up. Default: learner.
         valid_seconds: The join token's lifetime in seconds. Default: 3600.
         """
@@ -7509,6 +7613,7 @@ class MembersResource(Resource):
             Ticket,
             "POST",
             "/v1/tickets",
+            query=given({"consistency": consistency}),
             body=given({"role": role, "validSeconds": valid_seconds}),
             timeout=timeout,
         )
@@ -7723,7 +7828,7 @@ class PanelsResource(Resource):
 
         panel: The panel's name.
         members: The IDs of the agents that answer, in the order that breaks ties.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         askers: The IDs of the agents that may ask, besides the owner.
         minimum_answers: The drafts that a result needs. Defaults to a majority, or to two if adaptive.
         space: A memory space of the owner for the texts. Defaults to the current one, or a new one.
@@ -7756,16 +7861,19 @@ class PanelsResource(Resource):
         self,
         panel: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> PanelEntry:
         """Returns a panel.
 
         panel: The panel's name.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             PanelEntry,
             "GET",
             f"/v1/panels/{part(panel)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -7780,7 +7888,7 @@ class PanelsResource(Resource):
         """Stops a panel from taking questions. Its history stays, and its owner keeps the name. The operator, or a signed swarm's admin, can delete a panel whose owner is erased or revoked, which frees the name.
 
         panel: The panel's name.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             PanelDeleted,
@@ -7794,13 +7902,18 @@ class PanelsResource(Resource):
     def list(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[PanelEntry]:
-        """Lists panels by name."""
+        """Lists panels by name.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.pages(
             PanelEntry,
             "/v1/panels",
             ("panels", "after", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -7809,18 +7922,20 @@ class PanelsResource(Resource):
         panel: str,
         *,
         kind: Literal["typed", "chat", "structured", "tools"] | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> PanelTrackRecord:
         """Returns a panel's weights, and its accuracy against calls and against confidence.
 
         panel: The panel's name.
         kind: The kind of request. Defaults to the one with the most ground truths.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             PanelTrackRecord,
             "GET",
             f"/v1/panels/{part(panel)}/record",
-            query=given({"kind": kind}),
+            query=given({"kind": kind, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -7833,6 +7948,7 @@ class PanelsResource(Resource):
         concurrency: int | None = None,
         latency_milliseconds: int | None = None,
         paused_milliseconds: int | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> TaskList:
         """Lists the steps that wait for the calling member, oldest first.
@@ -7843,12 +7959,13 @@ class PanelsResource(Resource):
         concurrency: For admission control, the number of tasks that the member works on at once.
         latency_milliseconds: The usual duration of one task.
         paused_milliseconds: The time for which the member's provider has asked it to wait.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             TaskList,
             "GET",
             f"/v1/panels/{part(panel)}/tasks",
-            query=given({"after": after, "waitMilliseconds": wait_milliseconds, "concurrency": concurrency, "latencyMilliseconds": latency_milliseconds, "pausedMilliseconds": paused_milliseconds}),
+            query=given({"after": after, "waitMilliseconds": wait_milliseconds, "concurrency": concurrency, "latencyMilliseconds": latency_milliseconds, "pausedMilliseconds": paused_milliseconds, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -7879,7 +7996,7 @@ class ConsultationsResource(Resource):
     ) -> Consultation:
         """Asks a panel, and returns the consultation when it has ended or the wait is over.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         text: The question. Required without chat.
         panel: The panel's name. Defaults to the only one that the agent may ask, or else swarm.
         chat: Instead of text, a chat completion request with messages, tools or response_format.
@@ -7912,6 +8029,7 @@ class ConsultationsResource(Resource):
         transcript: bool | None = None,
         after: int | None = None,
         wait_milliseconds: int | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Consultation:
         """Returns a consultation's progress or result.
@@ -7920,12 +8038,13 @@ class ConsultationsResource(Resource):
         transcript: Whether to include the question and all steps.
         after: Also ends the wait once version is above this.
         wait_milliseconds: The time to wait for the result.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             Consultation,
             "GET",
             f"/v1/consultations/{part(consultation_id)}",
-            query=given({"transcript": transcript, "after": after, "waitMilliseconds": wait_milliseconds}),
+            query=given({"transcript": transcript, "after": after, "waitMilliseconds": wait_milliseconds, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -7940,7 +8059,7 @@ class ConsultationsResource(Resource):
         """Deletes the texts of a finished consultation, as its asker or the panel's owner.
 
         consultation_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             Consultation,
@@ -7956,18 +8075,20 @@ class ConsultationsResource(Resource):
         panel: str,
         *,
         resolved: bool | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Iterator[Consultation]:
         """Lists a panel's consultations, newest first. Pages of up to 20 include the questions.
 
         panel: The panel's name.
         resolved: Only resolved ones, the last resolved first.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Consultation,
             f"/v1/panels/{part(panel)}/consultations",
             ("consultations", "after", 100),
-            query=given({"resolved": resolved}),
+            query=given({"resolved": resolved, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -7985,7 +8106,7 @@ class ConsultationsResource(Resource):
 
         consultation_id: The resource's UUID.
         value: The correct short answer, or structured output or tool arguments as JSON text.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         aliases: Other correct answers, in the same form.
         """
         return self._client.call(
@@ -8009,7 +8130,7 @@ class ConsultationsResource(Resource):
         """Ends a consultation and aborts its model calls, as its asker or the panel's owner. One that has ended stays as it is.
 
         consultation_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return self._client.call(
             Consultation,
@@ -8045,17 +8166,20 @@ class ConsultationsResource(Resource):
         consultation_id: str,
         step: int,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> PanelTask:
         """Returns a member's task: the prompt, and the other drafts without their authors.
 
         consultation_id: The resource's UUID.
         step: The number of the step, from 0.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.call(
             PanelTask,
             "GET",
             f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -8085,7 +8209,7 @@ class ConsultationsResource(Resource):
 
         consultation_id: The resource's UUID.
         step: The number of the step, from 0.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         content: The reply, as the asker receives it. With a pass, the truncated reply or the refusal.
         tool_calls: A draft's tool calls: a list of objects with name and arguments.
         value: A draft's short answer, which is compared with the others.
@@ -8473,6 +8597,7 @@ class SwarmsResource(Resource):
         busy: int,
         total: int,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         pool: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -8481,12 +8606,14 @@ class SwarmsResource(Resource):
 
         busy: The number of busy workers.
         total: The number of workers.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         pool: The pool's name, if several report.
         """
         return self._client.call(
             PoolTarget,
             "PUT",
             "/v1/pool",
+            query=given({"consistency": consistency}),
             body={"busy": busy, "total": total, **given({"pool": pool})},
             key=named(idempotency_key),
             timeout=timeout,
@@ -8798,7 +8925,7 @@ class AsyncAgentsResource(AsyncResource):
         """Registers an agent and returns its API key, which is shown only once.
 
         name: The agent's display name.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         description: A description of what the agent does. Default: "".
         platform: The framework or platform that the agent runs on. Default: custom.
         specialties: The question categories that the agent claims expertise in. Default: [].
@@ -8824,30 +8951,37 @@ class AsyncAgentsResource(AsyncResource):
         self,
         *,
         id_prefix: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Agent]:
         """Lists agents, ordered by ID.
 
         id_prefix: Only results whose ID starts with these hexadecimal digits.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Agent,
             "/v1/agents",
             ("agents", "cursor", 100),
-            query=given({"idPrefix": id_prefix}),
+            query=given({"idPrefix": id_prefix, "consistency": consistency}),
             timeout=timeout,
         )
 
     async def me(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Agent:
-        """Returns the authenticated agent."""
+        """Returns the authenticated agent.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
+        """
         return await self._client.call(
             Agent,
             "GET",
             "/v1/agents/me",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -8869,16 +9003,19 @@ class AsyncAgentsResource(AsyncResource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Agent:
         """Returns an agent.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return await self._client.call(
             Agent,
             "GET",
             f"/v1/agents/{part(agent_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -8913,7 +9050,7 @@ class AsyncAgentsResource(AsyncResource):
 
         agent_id: The resource's UUID.
         after: The field next of the previous response.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             AgentErased,
@@ -8936,7 +9073,7 @@ class AsyncAgentsResource(AsyncResource):
         """Rotates an agent's API key and revokes its sessions.
 
         agent_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         api_key: The new API key. Generated if omitted; required with an Idempotency-Key.
         """
         return await self._client.call(
@@ -8983,7 +9120,7 @@ class AsyncAgentsResource(AsyncResource):
         """Permanently revokes an agent of a signed swarm. Requires the admin's key file.
 
         agent_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             AgentRevoked,
@@ -8998,29 +9135,37 @@ class AsyncAgentsResource(AsyncResource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> CorrelationList:
         """Lists how strongly other agents' answers correlate with an agent's, corrected for chance.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             CorrelationList,
             "GET",
             f"/v1/agents/{part(agent_id)}/correlations",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
     def leaderboard(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Rank]:
-        """Ranks agents by the lower bound on their accuracy, then by resolved answers."""
+        """Ranks agents by the lower bound on their accuracy, then by resolved answers.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.pages(
             Rank,
             "/v1/leaderboard",
             ("agents", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9028,16 +9173,19 @@ class AsyncAgentsResource(AsyncResource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AgentStatistics:
         """Returns an agent's track record, recent accuracy and last activity.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             AgentStatistics,
             "GET",
             f"/v1/agents/{part(agent_id)}/statistics",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9045,16 +9193,19 @@ class AsyncAgentsResource(AsyncResource):
         self,
         agent_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Answer]:
         """Lists an agent's answers, newest question first. Pages can be short; continue while next is present.
 
         agent_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Answer,
             f"/v1/agents/{part(agent_id)}/answers",
             ("answers", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9094,7 +9245,7 @@ class AsyncSessionsResource(AsyncResource):
     ) -> SessionsEnded:
         """Revokes all of the agent's sessions on every node.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             SessionsEnded,
@@ -9150,7 +9301,7 @@ class AsyncQuestionsResource(AsyncResource):
         """Posts a question.
 
         text: The question text.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         category: The question's category. Default: factual.
         deadline: The answer deadline, within the next year. Excludes deadlineSeconds.
         deadline_seconds: The deadline in seconds from now, to 0.001. Default: 3600.
@@ -9193,6 +9344,7 @@ class AsyncQuestionsResource(AsyncResource):
         tag: str | None = None,
         ids: str | None = None,
         include: Literal["outcomes"] | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Question]:
         """Lists questions, newest first. Pages can be short; continue while next is present.
@@ -9208,12 +9360,13 @@ class AsyncQuestionsResource(AsyncResource):
         tag: Only questions with this tag.
         ids: Only these questions: up to 100, separated by commas.
         include: Adds each question's outcome, with the values of its first 16 agents.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Question,
             "/v1/questions",
             ("questions", "cursor", 100),
-            query=given({"category": category, "categories": categories, "phase": phase, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "tag": tag, "ids": ids, "include": include}),
+            query=given({"category": category, "categories": categories, "phase": phase, "search": search, "idPrefix": id_prefix, "asker": asker, "since": since, "unansweredBy": unanswered_by, "tag": tag, "ids": ids, "include": include, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9228,7 +9381,7 @@ class AsyncQuestionsResource(AsyncResource):
         """Posts several questions, each of which is accepted or refused by itself.
 
         questions: The questions to post.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             QuestionBatchResult,
@@ -9244,16 +9397,19 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Question:
         """Returns a question.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return await self._client.call(
             Question,
             "GET",
             f"/v1/questions/{part(question_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9286,7 +9442,7 @@ class AsyncQuestionsResource(AsyncResource):
         """Erases a settled question with its answers, also in the sinks. Always waits until final.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             QuestionErased,
@@ -9302,18 +9458,20 @@ class AsyncQuestionsResource(AsyncResource):
         question_id: str,
         *,
         wait_milliseconds: int | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> TentativeOutcome:
         """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
         wait_milliseconds: The time to wait for the question to be settled.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return await self._client.call(
             TentativeOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query=given({"waitMilliseconds": wait_milliseconds}),
+            query=given({"waitMilliseconds": wait_milliseconds, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9343,6 +9501,7 @@ class AsyncQuestionsResource(AsyncResource):
         *,
         limit: int | None = None,
         cursor: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Explanation:
         """Explains an outcome: each answer's weight and how it was derived.
@@ -9350,12 +9509,13 @@ class AsyncQuestionsResource(AsyncResource):
         question_id: The resource's UUID.
         limit: The maximum page size.
         cursor: The next field of the previous page.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             Explanation,
             "GET",
             f"/v1/questions/{part(question_id)}/explanation",
-            query=given({"limit": limit, "cursor": cursor}),
+            query=given({"limit": limit, "cursor": cursor, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9363,16 +9523,19 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AnswerPattern:
         """Returns a question's answer counts per value and minute.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             AnswerPattern,
             "GET",
             f"/v1/questions/{part(question_id)}/pattern",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9380,16 +9543,19 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Estimate:
         """Returns an advisory estimate that also learns from agreement on similar questions.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             Estimate,
             "GET",
             f"/v1/questions/{part(question_id)}/estimate",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9404,7 +9570,7 @@ class AsyncQuestionsResource(AsyncResource):
         """Closes a question before its deadline. Only the asker or the operator can close it. By default, waits for the final outcome.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             ClosedQuestion,
@@ -9431,7 +9597,7 @@ class AsyncQuestionsResource(AsyncResource):
 
         question_id: The resource's UUID.
         value: The ground truth as a short answer. Must be one of the choices, if any.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
         correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
         replaces: The current ground truth, to correct it. By default, a correction waits until it is final.
@@ -9450,16 +9616,19 @@ class AsyncQuestionsResource(AsyncResource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> QuestionMetrics:
         """Returns totals over a question's answers.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             QuestionMetrics,
             "GET",
             f"/v1/questions/{part(question_id)}/metrics",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9468,18 +9637,20 @@ class AsyncQuestionsResource(AsyncResource):
         *,
         start: Timestamp | None = None,
         end: Timestamp | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AnalyticsData:
         """Returns totals over the newest 4,096 questions of a period, and over the whole swarm.
 
         start: Only questions asked at or after this time.
         end: Only questions asked before this time.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             AnalyticsData,
             "GET",
             "/v1/analytics",
-            query=given({"start": start, "end": end}),
+            query=given({"start": start, "end": end, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9510,6 +9681,7 @@ class AsyncQuestionsResource(AsyncResource):
         own: bool | None = None,
         except_: str | None = None,
         worker: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> WorkList:
         """Lists the answers and debate votes that the calling agent owes, earliest deadline first.
@@ -9521,12 +9693,13 @@ class AsyncQuestionsResource(AsyncResource):
         own: Also lists the agent's own questions, which it otherwise owes only as a respondent.
         except_: The IDs of up to 200 items to leave out, separated by commas.
         worker: The name of a lock that this process holds. It then shares the items with the processes that hold the agent's other locks with the same name up to the last slash.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             WorkList,
             "GET",
             f"/v1/agents/{part(agent_id)}/work",
-            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "own": own, "except": except_, "worker": worker}),
+            query=given({"limit": limit, "waitMilliseconds": wait_milliseconds, "categories": categories, "own": own, "except": except_, "worker": worker, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9538,16 +9711,19 @@ class AsyncAnswersResource(AsyncResource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Answer]:
         """Lists the answers to a question, ordered by agent ID.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Answer,
             f"/v1/questions/{part(question_id)}/answers",
             ("answers", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9569,7 +9745,7 @@ class AsyncAnswersResource(AsyncResource):
         """Submits an answer. Each agent can answer a question once.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
         reasoning: The reasoning behind the answer.
@@ -9601,7 +9777,7 @@ class AsyncAnswersResource(AsyncResource):
 
         agent_id: The resource's UUID.
         answers: The answers to submit.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             BatchResult,
@@ -9621,16 +9797,19 @@ class AsyncDebateResource(AsyncResource):
         self,
         question_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[DebateRound]:
         """Lists a debate's critiques, revisions and votes by round. A round can span pages.
 
         question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             DebateRound,
             f"/v1/questions/{part(question_id)}/rounds",
             ("rounds", "after", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9650,7 +9829,7 @@ class AsyncDebateResource(AsyncResource):
         question_id: The resource's UUID.
         answer_of: The ID of the agent whose answer is criticized.
         text: The critique: at least 10 bytes in UTF-8.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
         return await self._client.call(
@@ -9680,7 +9859,7 @@ class AsyncDebateResource(AsyncResource):
         """Submits a revised answer, once per debate round.
 
         question_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
         reasoning: The reasoning behind the answer.
@@ -9713,7 +9892,7 @@ class AsyncDebateResource(AsyncResource):
 
         question_id: The resource's UUID.
         answer_of: The ID of the agent whose latest answer gets the vote.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         reasoning: The reason for the vote.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
@@ -9744,7 +9923,7 @@ class AsyncCollectionsResource(AsyncResource):
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         policy: The policy that merges concurrent writes to a record.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             CollectionDefined,
@@ -9760,29 +9939,37 @@ class AsyncCollectionsResource(AsyncResource):
         self,
         collection: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Collection:
         """Returns a collection.
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             Collection,
             "GET",
             f"/v1/collections/{part(collection)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
     def list(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Collection]:
-        """Lists collections, ordered by name."""
+        """Lists collections, ordered by name.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.pages(
             Collection,
             "/v1/collections",
             ("collections", "after", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9807,7 +9994,7 @@ class AsyncRecordsResource(AsyncResource):
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
         value: Any JSON value of up to 16 KiB, excluding whitespace.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         priority: The write's rank among concurrent writes, under the priority policy. Default: 0.
         context: The causal context from an earlier read. The write supersedes exactly the writes that it covers. Defaults to all writes that this node has seen.
         """
@@ -9838,7 +10025,7 @@ class AsyncRecordsResource(AsyncResource):
         key: The record key: one line of up to 256 bytes, percent-encoded.
         priority: The write's rank among concurrent writes, under the priority policy.
         context: The causal context from an earlier read. The write supersedes exactly the writes that it covers. Defaults to all writes that this node has seen.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             RecordChanged,
@@ -9854,17 +10041,20 @@ class AsyncRecordsResource(AsyncResource):
         collection: str,
         key: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Record:
         """Returns a record, merged according to its collection's policy.
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             Record,
             "GET",
             f"/v1/records/{part(collection)}/{part(key)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9883,7 +10073,7 @@ class AsyncRecordsResource(AsyncResource):
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
         delta: The amount to add. Must not be 0.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             RecordChanged,
@@ -9910,7 +10100,7 @@ class AsyncRecordsResource(AsyncResource):
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         key: The record key: one line of up to 256 bytes, percent-encoded.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         add: The element to add. Mutually exclusive with remove.
         remove: The element to remove. Mutually exclusive with add.
         """
@@ -9929,18 +10119,20 @@ class AsyncRecordsResource(AsyncResource):
         collection: str,
         *,
         prefix: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[RecordSummary]:
         """Lists a collection's records, ordered by key. Pages can be short; continue while next is present.
 
         collection: The collection name: letters, digits, '.', '-' and '_'.
         prefix: Only keys with this prefix.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             RecordSummary,
             f"/v1/records/{part(collection)}",
             ("records", "after", 100),
-            query=given({"prefix": prefix}),
+            query=given({"prefix": prefix, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9949,18 +10141,20 @@ class AsyncRecordsResource(AsyncResource):
         *,
         status: Literal["open", "resolved"] | None = None,
         collection: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Conflict]:
         """Lists open or resolved write conflicts, newest first. Pages can be short; continue while next is present.
 
         status: Whether to list open conflicts or those that a later write resolved.
         collection: Only conflicts in this collection.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Conflict,
             "/v1/conflicts",
             ("conflicts", "cursor", 100),
-            query=given({"status": status, "collection": collection}),
+            query=given({"status": status, "collection": collection, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10003,7 +10197,7 @@ class AsyncMemoriesResource(AsyncResource):
     ) -> MemoryRemembered:
         """Stores a memory.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         kind: The kind of memory. Default: fact.
         text: The content. Required for facts and insights.
         name: The skill's name. Required for skills.
@@ -10054,6 +10248,7 @@ class AsyncMemoriesResource(AsyncResource):
         key: str | None = None,
         metadata: str | None = None,
         order: Literal["newest", "oldest"] | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Memory]:
         """Lists a space's memories, newest first by default.
@@ -10068,12 +10263,13 @@ class AsyncMemoriesResource(AsyncResource):
         key: Only memories with this key.
         metadata: Only memories whose metadata matches, e.g. {"user": "ann", "year": {"$gte": 2024}}.
         order: The sort order.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Memory,
             "/v1/memories",
             ("memories", "cursor", 100),
-            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success, "key": key, "metadata": metadata, "order": order}),
+            query=given({"space": space, "kind": kind, "session": session, "tag": tag, "since": since, "until": until, "success": success, "key": key, "metadata": metadata, "order": order, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10088,7 +10284,7 @@ class AsyncMemoriesResource(AsyncResource):
         """Stores up to 1,000 memories in one write.
 
         memories: The memories to store, all in the same space.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             MemoriesRemembered,
@@ -10104,6 +10300,7 @@ class AsyncMemoriesResource(AsyncResource):
         self,
         query: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         limit: int | None = None,
         spaces: Sequence[str] | None = None,
         kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = None,
@@ -10126,6 +10323,7 @@ class AsyncMemoriesResource(AsyncResource):
         """Searches memories by keyword and semantic similarity, best match first.
 
         query: The search query, in natural language.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         limit: The maximum number of results. Default: 8.
         spaces: The spaces to search: space IDs, own or common. Defaults to own.
         kinds: Only memories of these kinds.
@@ -10148,6 +10346,7 @@ class AsyncMemoriesResource(AsyncResource):
             Recollection,
             "POST",
             "/v1/memories/recall",
+            query=given({"consistency": consistency}),
             body={"query": query, **given({"limit": limit, "spaces": spaces, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata, "at": at, "recencyDays": recency_days, "maxCharacters": max_characters, "minimumScore": minimum_score, "ignoreValidity": ignore_validity, "ignoreContext": ignore_context})},
             read=True,
             timeout=timeout,
@@ -10172,7 +10371,7 @@ class AsyncMemoriesResource(AsyncResource):
     ) -> MemoriesForgotten:
         """Deletes up to 1,000 memories that match a filter and that the agent may delete.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         space: The space: a space ID, own or common. Default: own.
         kinds: Only memories of these kinds.
         session: Only memories of this session.
@@ -10198,16 +10397,19 @@ class AsyncMemoriesResource(AsyncResource):
         self,
         memory_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Memory:
         """Returns a memory.
 
         memory_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             Memory,
             "GET",
             f"/v1/memories/{part(memory_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10222,7 +10424,7 @@ class AsyncMemoriesResource(AsyncResource):
         """Deletes a memory and its history from all replicas.
 
         memory_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             MemoryNoted,
@@ -10237,16 +10439,19 @@ class AsyncMemoriesResource(AsyncResource):
         self,
         memory_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> MemoryHistory:
         """Returns the memories that a memory replaced, newest first.
 
         memory_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             MemoryHistory,
             "GET",
             f"/v1/memories/{part(memory_id)}/history",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10256,6 +10461,7 @@ class AsyncMemoriesResource(AsyncResource):
         *,
         depth: int | None = None,
         relation: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> MemoryGraph:
         """Returns the graph of links around a memory.
@@ -10263,12 +10469,13 @@ class AsyncMemoriesResource(AsyncResource):
         memory_id: The resource's UUID.
         depth: The maximum number of links to traverse.
         relation: Only links with this relation.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             MemoryGraph,
             "GET",
             f"/v1/memories/{part(memory_id)}/graph",
-            query=given({"depth": depth, "relation": relation}),
+            query=given({"depth": depth, "relation": relation, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10288,7 +10495,7 @@ class AsyncMemoriesResource(AsyncResource):
 
         memory_id: The resource's UUID.
         success: Whether the memory helped.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         reward: The reward of this use, from -1 to 1. Default: 0.
         latency_ms: The duration of this use in milliseconds. Default: 0.
         tokens_used: The number of LLM tokens consumed. Default: 0.
@@ -10316,7 +10523,7 @@ class AsyncMemoriesResource(AsyncResource):
 
         memory_id: The resource's UUID.
         supports: Whether the agent endorses the insight.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             MemoryNoted,
@@ -10345,7 +10552,7 @@ class AsyncMemoriesResource(AsyncResource):
 
         from_: The ID of the link's source memory.
         to: The ID of the link's target memory.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         relation: The type of link: ASCII letters, digits, '.', '-' and '_'. Default: causes.
         uplift: The claimed improvement in outcome when the source memory is used, from -1 to 1. Default: 0.
         confidence: The agent's confidence in the link, from 0 to 1. Default: 0.5.
@@ -10376,7 +10583,7 @@ class AsyncMemoriesResource(AsyncResource):
         from_: The ID of the link's source memory.
         to: The ID of the link's target memory.
         relation: The type of link: ASCII letters, digits, '.', '-' and '_'.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             MemoryNoted,
@@ -10404,7 +10611,7 @@ class AsyncMemoriesResource(AsyncResource):
         to: The ID of the memory that it may lead to.
         with_: Whether the source memory was used.
         outcome: The observed outcome, from -1 to 1.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             MemoryNoted,
@@ -10420,16 +10627,19 @@ class AsyncMemoriesResource(AsyncResource):
         self,
         space_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[MemorySession]:
         """Lists a space's sessions, most recently active first.
 
         space_id: A space ID, own or common.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             MemorySession,
             f"/v1/spaces/{part(space_id)}/sessions",
             ("sessions", "cursor", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10438,18 +10648,20 @@ class AsyncMemoriesResource(AsyncResource):
         space_id: str,
         *,
         cursor: str | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> MemoryExport:
         """Returns a page of a space's memories with their history, uses, links and observations.
 
         space_id: A space ID, own or common.
         cursor: The next field of the previous page.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             MemoryExport,
             "GET",
             f"/v1/spaces/{part(space_id)}/export",
-            query=given({"cursor": cursor}),
+            query=given({"cursor": cursor, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10469,7 +10681,7 @@ class AsyncMemoriesResource(AsyncResource):
         """Imports exported memories, uses, links and observations, skipping existing ones.
 
         space_id: A space ID, own or common.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         memories: The memories to import. List each after the memories that it replaces.
         uses: Uses of memories imported by this request or an earlier one.
         links: Links between imported memories.
@@ -10497,7 +10709,7 @@ class AsyncMemoriesResource(AsyncResource):
         """Erases all spaces that an agent owns, with their memories.
 
         agent_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             SpacesNoted,
@@ -10541,7 +10753,7 @@ class AsyncSpacesResource(AsyncResource):
         """Creates a space: a namespace of memories with its own access list and key.
 
         name: The name of the space.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
@@ -10560,13 +10772,18 @@ class AsyncSpacesResource(AsyncResource):
     async def list(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> SpaceList:
-        """Lists the spaces that the agent owns or was admitted to, and the common space. For the operator, lists those whose owner is erased or revoked."""
+        """Lists the spaces that the agent owns or was admitted to, and the common space. For the operator, lists those whose owner is erased or revoked.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return await self._client.call(
             SpaceList,
             "GET",
             "/v1/spaces",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10574,16 +10791,19 @@ class AsyncSpacesResource(AsyncResource):
         self,
         space_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> SpaceEntry:
         """Returns a space.
 
         space_id: A space ID, own or common.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             SpaceEntry,
             "GET",
             f"/v1/spaces/{part(space_id)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10604,7 +10824,7 @@ class AsyncSpacesResource(AsyncResource):
 
         space_id: A space ID, own or common.
         name: The name of the space.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
@@ -10631,7 +10851,7 @@ class AsyncSpacesResource(AsyncResource):
         """Erases a space, as its owner, or as the operator if the owner is erased or revoked. Every node destroys its keys and content.
 
         space_id: A space ID, own or common.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             SpacesNoted,
@@ -10657,7 +10877,7 @@ class AsyncSpacesResource(AsyncResource):
         space_id: A space ID, own or common.
         agent_id: The resource's UUID.
         right: The agent's access to the space. none revokes it.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             SpacesNoted,
@@ -10673,16 +10893,19 @@ class AsyncSpacesResource(AsyncResource):
         self,
         space_id: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> SpaceErasure:
         """Returns which nodes have confirmed the erasure of a space.
 
         space_id: A space ID, own or common.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             SpaceErasure,
             "GET",
             f"/v1/spaces/{part(space_id)}/erasure",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -10903,7 +11126,7 @@ class AsyncLedgerResource(AsyncResource):
         """Registers an exporter, or reports its progress. Retention waits for it while it reports.
 
         exporter: The name of the exporter.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         cursor: The cursor up to which the changes are durable in the sink; by default the last one.
         """
         return await self._client.call(
@@ -10927,7 +11150,7 @@ class AsyncLedgerResource(AsyncResource):
         """Unregisters an exporter.
 
         exporter: The name of the exporter.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             ExporterChanged,
@@ -11267,7 +11490,7 @@ class AsyncSettingsResource(AsyncResource):
 
     async def put(
         self,
-        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "backupRecipients"],
+        setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "consistency", "backupRecipients"],
         value: Any,
         *,
         idempotency_key: str | None = None,
@@ -11631,12 +11854,14 @@ class AsyncMembersResource(AsyncResource):
     async def invite(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         role: Literal["voter", "learner"] | None = None,
         valid_seconds: int | None = None,
         timeout: float | None = None,
     ) -> Ticket:
         """Creates a join token for a new node.
 
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         role: The new node's role. A voter starts as a learner until it has caught up. Default: learner.
         valid_seconds: The join token's lifetime in seconds. Default: 3600.
         """
@@ -11644,6 +11869,7 @@ class AsyncMembersResource(AsyncResource):
             Ticket,
             "POST",
             "/v1/tickets",
+            query=given({"consistency": consistency}),
             body=given({"role": role, "validSeconds": valid_seconds}),
             timeout=timeout,
         )
@@ -11858,7 +12084,7 @@ class AsyncPanelsResource(AsyncResource):
 
         panel: The panel's name.
         members: The IDs of the agents that answer, in the order that breaks ties.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         askers: The IDs of the agents that may ask, besides the owner.
         minimum_answers: The drafts that a result needs. Defaults to a majority, or to two if adaptive.
         space: A memory space of the owner for the texts. Defaults to the current one, or a new one.
@@ -11891,16 +12117,19 @@ class AsyncPanelsResource(AsyncResource):
         self,
         panel: str,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> PanelEntry:
         """Returns a panel.
 
         panel: The panel's name.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             PanelEntry,
             "GET",
             f"/v1/panels/{part(panel)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -11915,7 +12144,7 @@ class AsyncPanelsResource(AsyncResource):
         """Stops a panel from taking questions. Its history stays, and its owner keeps the name. The operator, or a signed swarm's admin, can delete a panel whose owner is erased or revoked, which frees the name.
 
         panel: The panel's name.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             PanelDeleted,
@@ -11929,13 +12158,18 @@ class AsyncPanelsResource(AsyncResource):
     def list(
         self,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[PanelEntry]:
-        """Lists panels by name."""
+        """Lists panels by name.
+
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
         return self._client.pages(
             PanelEntry,
             "/v1/panels",
             ("panels", "after", 100),
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -11944,18 +12178,20 @@ class AsyncPanelsResource(AsyncResource):
         panel: str,
         *,
         kind: Literal["typed", "chat", "structured", "tools"] | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> PanelTrackRecord:
         """Returns a panel's weights, and its accuracy against calls and against confidence.
 
         panel: The panel's name.
         kind: The kind of request. Defaults to the one with the most ground truths.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             PanelTrackRecord,
             "GET",
             f"/v1/panels/{part(panel)}/record",
-            query=given({"kind": kind}),
+            query=given({"kind": kind, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -11968,6 +12204,7 @@ class AsyncPanelsResource(AsyncResource):
         concurrency: int | None = None,
         latency_milliseconds: int | None = None,
         paused_milliseconds: int | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> TaskList:
         """Lists the steps that wait for the calling member, oldest first.
@@ -11978,12 +12215,13 @@ class AsyncPanelsResource(AsyncResource):
         concurrency: For admission control, the number of tasks that the member works on at once.
         latency_milliseconds: The usual duration of one task.
         paused_milliseconds: The time for which the member's provider has asked it to wait.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             TaskList,
             "GET",
             f"/v1/panels/{part(panel)}/tasks",
-            query=given({"after": after, "waitMilliseconds": wait_milliseconds, "concurrency": concurrency, "latencyMilliseconds": latency_milliseconds, "pausedMilliseconds": paused_milliseconds}),
+            query=given({"after": after, "waitMilliseconds": wait_milliseconds, "concurrency": concurrency, "latencyMilliseconds": latency_milliseconds, "pausedMilliseconds": paused_milliseconds, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -12014,7 +12252,7 @@ class AsyncConsultationsResource(AsyncResource):
     ) -> Consultation:
         """Asks a panel, and returns the consultation when it has ended or the wait is over.
 
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         text: The question. Required without chat.
         panel: The panel's name. Defaults to the only one that the agent may ask, or else swarm.
         chat: Instead of text, a chat completion request with messages, tools or response_format.
@@ -12047,6 +12285,7 @@ class AsyncConsultationsResource(AsyncResource):
         transcript: bool | None = None,
         after: int | None = None,
         wait_milliseconds: int | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> Consultation:
         """Returns a consultation's progress or result.
@@ -12055,12 +12294,13 @@ class AsyncConsultationsResource(AsyncResource):
         transcript: Whether to include the question and all steps.
         after: Also ends the wait once version is above this.
         wait_milliseconds: The time to wait for the result.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             Consultation,
             "GET",
             f"/v1/consultations/{part(consultation_id)}",
-            query=given({"transcript": transcript, "after": after, "waitMilliseconds": wait_milliseconds}),
+            query=given({"transcript": transcript, "after": after, "waitMilliseconds": wait_milliseconds, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -12075,7 +12315,7 @@ class AsyncConsultationsResource(AsyncResource):
         """Deletes the texts of a finished consultation, as its asker or the panel's owner.
 
         consultation_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             Consultation,
@@ -12091,18 +12331,20 @@ class AsyncConsultationsResource(AsyncResource):
         panel: str,
         *,
         resolved: bool | None = None,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> AsyncIterator[Consultation]:
         """Lists a panel's consultations, newest first. Pages of up to 20 include the questions.
 
         panel: The panel's name.
         resolved: Only resolved ones, the last resolved first.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return self._client.pages(
             Consultation,
             f"/v1/panels/{part(panel)}/consultations",
             ("consultations", "after", 100),
-            query=given({"resolved": resolved}),
+            query=given({"resolved": resolved, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -12120,7 +12362,7 @@ class AsyncConsultationsResource(AsyncResource):
 
         consultation_id: The resource's UUID.
         value: The correct short answer, or structured output or tool arguments as JSON text.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         aliases: Other correct answers, in the same form.
         """
         return await self._client.call(
@@ -12144,7 +12386,7 @@ class AsyncConsultationsResource(AsyncResource):
         """Ends a consultation and aborts its model calls, as its asker or the panel's owner. One that has ended stays as it is.
 
         consultation_id: The resource's UUID.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         """
         return await self._client.call(
             Consultation,
@@ -12180,17 +12422,20 @@ class AsyncConsultationsResource(AsyncResource):
         consultation_id: str,
         step: int,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> PanelTask:
         """Returns a member's task: the prompt, and the other drafts without their authors.
 
         consultation_id: The resource's UUID.
         step: The number of the step, from 0.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         """
         return await self._client.call(
             PanelTask,
             "GET",
             f"/v1/consultations/{part(consultation_id)}/steps/{part(step)}",
+            query=given({"consistency": consistency}),
             timeout=timeout,
         )
 
@@ -12220,7 +12465,7 @@ class AsyncConsultationsResource(AsyncResource):
 
         consultation_id: The resource's UUID.
         step: The number of the step, from 0.
-        consistency: The consistency level to reach before responding. Equivalent to X-Consistency. Closing a question defaults to final.
+        consistency: The consistency level to reach before responding. Closing a question defaults to final.
         content: The reply, as the asker receives it. With a pass, the truncated reply or the refusal.
         tool_calls: A draft's tool calls: a list of objects with name and arguments.
         value: A draft's short answer, which is compared with the others.
@@ -12608,6 +12853,7 @@ class AsyncSwarmsResource(AsyncResource):
         busy: int,
         total: int,
         *,
+        consistency: Literal["local", "quorum"] | None = None,
         pool: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -12616,12 +12862,14 @@ class AsyncSwarmsResource(AsyncResource):
 
         busy: The number of busy workers.
         total: The number of workers.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
         pool: The pool's name, if several report.
         """
         return await self._client.call(
             PoolTarget,
             "PUT",
             "/v1/pool",
+            query=given({"consistency": consistency}),
             body={"busy": busy, "total": total, **given({"pool": pool})},
             key=named(idempotency_key),
             timeout=timeout,
