@@ -86,6 +86,8 @@ package final class SwarmHost {
   var rowCache = RowCache()
   /// The last computed health, and the time of its loop iteration.
   var cachedHealth: (at: Instant, health: NodeHealth)?
+  /// The end of the time in which `hasQuorum` needs no new check.
+  var quorumAssumedUntil = Instant.origin
   package weak var feedObserver: (any FeedObserver)?
   private(set) lazy var feedTimer = loop.makeTimer { [weak self] in
     self?.feedObserver?.timeReached()

@@ -7,13 +7,19 @@ package import SwarmBackend
 extension SwarmHost {
   /// The time without a response after which a node that knows no leader does not count on a peer.
   private static let silenceMax = TimeSpan.seconds(1)
+  /// The time for which requests reuse the finding that a majority is reachable.
+  private static let quorumFreshness = TimeSpan.milliseconds(50)
 
   /// Whether a majority of the voters may be reachable. A peer that responds counts before the
   /// failure detector has noticed, so that requests succeed as soon as a partition heals.
   package var hasQuorum: Bool {
-    node.isQuorum { member in
-      isResponsive(member) || links.silence(of: member).map { $0 < Self.silenceMax } ?? false
+    if now < quorumAssumedUntil { return true }
+    let isReachable = node.isQuorum { member in
+      if let silence = links.silence(of: member), silence < Self.silenceMax { return true }
+      return isResponsive(member)
     }
+    if isReachable { quorumAssumedUntil = now + Self.quorumFreshness }
+    return isReachable
   }
 
   package var servedLevels: ServedLevels {
