@@ -134,6 +134,18 @@ struct ConsistencyTests {
     #expect(node.log.count == written)
   }
 
+  @Test func `the retry of an undecided write is not told that nothing was written`() {
+    func ask(key: String) -> Reply {
+      let headers = [HTTPField("Idempotency-Key", key)]
+      return http.post("/v1/questions", token: fixture.ada.token, question, headers: headers)
+    }
+    node.withholdsQuorum = true
+    #expect(ask(key: "first").status == 504)
+    isolate()
+    #expect(ask(key: "first").status == 504)
+    #expect(ask(key: "second").problem == "no-quorum")
+  }
+
   @Test func `a final write without a majority is refused for its lack of finality`() {
     isolate()
     node.host.servedLevels = .local
@@ -187,6 +199,13 @@ struct ConsistencyTests {
     let query = #"{"query":"{ agent(id: \"\#(fixture.ada.id)\") { name } }"}"#
     #expect(http.graphQL(query).text.contains("/problems/no-quorum"))
     #expect(http.graphQL(query, headers: [local]).json["data"]?["agent"]?["name"] == "Ada")
+  }
+
+  @Test func `the URL of a gateway can name the level`() throws {
+    isolate()
+    let query = #"{"query":"{ agent(id: \"\#(fixture.ada.id)\") { name } }"}"#
+    let reply = http.graphQL(query, at: "/graphql?consistency=local")
+    #expect(reply.json["data"]?["agent"]?["name"] == "Ada")
   }
 
   @Test func `a client's level weakens no read of the control plane, and makes no read final`() {

@@ -171,4 +171,45 @@ struct LostWriteTests {
     node.advance(milliseconds: 3_000)
     #expect(sent.reply?.status == 409)
   }
+
+  @Test func `a lagging node does not confirm an answer to a question that had ended`() throws {
+    let fixture = try Partition().fixture
+    let node = fixture.http.node
+    let question = try #require(QuestionID(text: fixture.http.ask(fixture.ada)))
+    let resolver = try #require(AgentID(text: fixture.ada.id))
+    let truth = Resolution(question: question, resolver: resolver, value: "blue")
+    node.withholdsFinality = true
+    node.host.majority = ScriptedMajority(isSoleVoter: false, isKnownAhead: true)
+    node.host.majority.deliver = { [unowned node] in node.receive([.resolve(truth)]) }
+    let sent = fixture.http.start(
+      .post, "/v1/questions/\(question)/answers", token: fixture.bob.token,
+      body: Array(#"{"value":"red"}"#.utf8))
+    node.advance(milliseconds: 100)
+    #expect(node.host.majority.roundCount == 1)
+    #expect(sent.reply == nil, "it waits for the ledger")
+    let stamp = try #require(node.log.last { $0.header.node == node.node }).stamp(ofOperation: 0)
+    let code = ColumnValue.integer(Int64(ResultCode.closed.rawValue))
+    fixture.http.finality.rows.append(
+      Row(Ledger.refusedSchema, stamp.positionColumns + [.integer(0), code, .bytes([])]))
+    node.advance(milliseconds: 3_000)
+    #expect(sent.reply?.problem == "question-closed")
+  }
+
+  @Test func `the undoing of a pending correction is not confirmed by the old value`() throws {
+    let fixture = try Partition().fixture
+    let node = fixture.http.node
+    let question = "/v1/questions/\(fixture.http.ask(fixture.ada))"
+    let path = question + "/resolve"
+    let undo = #"{"value":"green","replaces":"red"}"#
+    fixture.must(.post, path + "?consistency=final", #"{"value":"green"}"#)
+    node.withholdsFinality = true
+    #expect(fixture.send(.post, path, #"{"value":"red","replaces":"green"}"#).status == 504)
+    #expect(fixture.send(.post, path, undo).status == 504)
+    node.withholdsFinality = false
+    fixture.must(.post, path, undo)
+    node.advance(milliseconds: 1_000)
+    let truth = fixture.must(.get, question)["resolution"]
+    #expect(truth?["value"] == "green")
+    #expect(truth?["corrections"]?.array?.count == 2)
+  }
 }

@@ -53,7 +53,7 @@ private struct Reader {
   mutating func pass(_ span: TimeSpan) {
     now = now + span
     let held = held
-    _ = rounds.advance(at: now) { $0[Self.lane] <= held }
+    _ = rounds.advance(at: now) { $0[Self.lane] <= held && $0.height == 0 }
   }
 }
 
@@ -96,6 +96,19 @@ struct ReadRoundsTests {
     #expect(!reader.rounds.isCurrent(since: start))
     reader.held = 7
     reader.pass(.zero)
+    #expect(reader.rounds.isCurrent(since: start))
+  }
+
+  @Test func `a read waits for the majority's ledger, but only briefly`() {
+    var reader = Reader(voters: [[0, 1]])
+    let start = reader.read()
+    reader.ask()
+    var position = SwarmPosition()
+    position.height = 9
+    reader.rounds.receive(.init(position, isComplete: true), from: Reader.node(1), at: reader.now)
+    reader.pass(.milliseconds(900))
+    #expect(!reader.rounds.isCurrent(since: start))
+    reader.pass(.milliseconds(100))
     #expect(reader.rounds.isCurrent(since: start))
   }
 

@@ -200,7 +200,7 @@ export class SwarmOracle {
   /** Adds the other members to the nodes that the client fails over to, and returns all URLs. */
   discover(options?: CallOptions): Promise<string[]>;
   /** Waits until a question is settled. Rejects with "outcome-timeout" after `timeout`, 60 s by default. */
-  outcome(questionId: string, options?: CallOptions): Promise<TentativeOutcome>;
+  outcome(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" }): Promise<TentativeOutcome>;
   /** Answers the agent's questions and debates with a function, and shares them with its other processes.
    * Resolves once `signal` has aborted and the calls in progress have ended. Rejects if a node refuses to
    * list the work, as for a revoked token, and with "closed" after `close`. */

@@ -304,7 +304,7 @@ export class SwarmOracle {
 
   /** Waits until a question is settled. After `timeout` milliseconds it throws "outcome-timeout",
    * with the tentative outcome as `outcome`. */
-  async outcome(questionId, { timeout = 60_000, signal } = {}) {
+  async outcome(questionId, { timeout = 60_000, signal, consistency } = {}) {
     const end = performance.now() + timeout;
     let waitsAtNode = true;
     for (let pause = 250; ; pause = Math.min(pause * 1.5, 2_000)) {
@@ -314,6 +314,7 @@ export class SwarmOracle {
       const sentAt = performance.now();
       const wait = waitsAtNode && mayWait ? Math.floor(this.#outcomeWait(end - sentAt)) : 0;
       const options = { signal, timeout: Math.max(end - sentAt, 0) + 1_000 };
+      if (consistency) options.consistency = consistency;
       if (wait > 0) options.waitMilliseconds = wait;
       let outcome;
       try {

@@ -289,9 +289,11 @@ package final class AgentAPI {
       let access =
         incoming.route === Route.metrics && service.backend.swarmID != nil
         ? .operator_ : incoming.access
+      // An invalid level is rejected with the query.
+      let level = try? incoming.clientLevel()
       return try service.identify(
         incoming.token, calling: incoming.route.endpoint, with: access, through: incoming.entry,
-        at: incoming.chosenLevel
+        at: level
       ).then { credentials throws(APIProblem) in
         .now(try incoming.read(by: credentials, seeing: position))
       }

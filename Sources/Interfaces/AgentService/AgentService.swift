@@ -44,6 +44,7 @@ package final class AgentService {
   package private(set) lazy var events = EventFeed(shared, outcomes)
   /// Whether every request that writes the lane or the control state is rejected.
   package var isReadOnly = false
+  var undecided = UndecidedRequests()
 
   /// Called with every change that the operator requests, once it has an outcome.
   package var onOperatorAction: (OperatorAction) -> Void = { _ in }

@@ -7,11 +7,13 @@ internal import SwarmBackend
 /// The enforcement of a request's consistency level before its handler runs.
 extension RequestPipeline {
   /// The refusals that may only mean that this node lacks a write: of a resource, of a right, or of
-  /// something that a field names.
-  private static let doubtfulRefusals: Set<ProblemKind> = [.notFound, .forbidden, .invalid]
+  /// something that a field names. Or it lacks the block that has begun a phase.
+  private static let doubtfulRefusals: Set<ProblemKind> = [
+    .notFound, .forbidden, .invalid, .noDebate, .notSettled, .notFinal,
+  ]
 
   private static let noFinality = APIProblem(
-    .noFinality, APIProblem.noQuorum.detail, retryAfterSeconds: 1, causes: [.alone, .noQuorum])
+    .noFinality, APIProblem.noQuorum.detail, retryAfterSeconds: 1)
 
   /// Admits a request for a swarm's data once this node can serve its level.
   func admitAtLevel(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)

@@ -30,9 +30,26 @@ package struct RequestPipeline: EndpointCaller {
     context.options.defaultLevel = service.shared.defaultLevel
     guard endpoint.isWrite else { return try dispatch(endpoint, context, values) }
     return try Deferred.attempt { () throws(APIProblem) in try dispatch(endpoint, context, values) }
-      .map { [progress = context.progress] result throws(APIProblem) in
-        try result.mapError(progress.reported).get()
+      .map { [context] result throws(APIProblem) in
+        try result.mapError { reported($0, of: endpoint, context) }.get()
       }
+  }
+
+  /// Returns the problem that the client of a failed write gets: no 503 if this request, or an
+  /// earlier attempt at this node, may have written.
+  private func reported(
+    _ problem: APIProblem, of endpoint: ServiceEndpoint, _ context: RequestContext
+  ) -> APIProblem {
+    let problem = context.progress.reported(problem)
+    guard endpoint.kind == .lane else { return problem }
+    if problem.kind == .outcomeUnknown { service.undecided.record(endpoint, context) }
+    guard problem.kind.status == 503, service.undecided.contains(endpoint, context) else {
+      return problem
+    }
+    return APIProblem(
+      .outcomeUnknown,
+      "an earlier attempt of this request may still complete, so retry it unchanged;"
+        + " \(problem.detail)", retryAfterSeconds: problem.retryAfterSeconds)
   }
 
   private func dispatch(

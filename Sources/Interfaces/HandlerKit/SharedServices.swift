@@ -91,7 +91,8 @@ package final class SharedServices {
     if let reason = ledger.finalityStopReason {
       throw APIProblem(
         .noFinality,
-        "finality has stopped on this node: \(reason); use consistency quorum, or another node",
+        "finality has stopped on this node: \(reason); use another node, or where the request"
+          + " allows it a lower consistency level",
         retryAfterSeconds: 5, causes: HealthCondition.finalityBlockers)
     }
     return ledger

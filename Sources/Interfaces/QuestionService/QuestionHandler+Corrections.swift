@@ -45,7 +45,13 @@ extension QuestionHandler {
       var resolution = try resolution(request, of: question)
       let response = ResolvedQuestion(question: id, value: resolution.value)
       if resolution.key == truth.key, resolution.aliases == truth.aliases {
-        return try confirm(truth, as: resolution).map { MergedResponse(response, $0) }
+        guard let pending = pendingCorrection(of: truth, id) else {
+          return try confirm(truth, as: resolution).map { MergedResponse(response, $0) }
+        }
+        // The request may undo it, so only the ledger's next value can be confirmed or replaced.
+        return try writing.awaitFinality(of: [pending]).then { () throws(APIProblem) in
+          try replace(replaced, by: request, of: id)
+        }
       }
       let next = try correction(
         of: truth, named: question.offeredChoices.resolve(replaced), by: resolution, question)
@@ -57,6 +63,16 @@ extension QuestionHandler {
         .now(MergedResponse(response, $0))
       }
     }
+  }
+
+  /// Returns a correction of `truth` that this node holds and the ledger has not executed.
+  private func pendingCorrection(of truth: ResolutionSummary, _ id: QuestionID) -> OperationID? {
+    guard let ledger = shared.finality,
+      let live = shared.backend.lookUp({ $0.question(id)?.resolution }),
+      let stamp = live.corrections.last?.stamp, stamp != truth.latestStamp,
+      !ledger.hasExecuted(stamp)
+    else { return nil }
+    return OperationID(stamp)
   }
 
   /// Confirms the current value of a ground truth, which a request repeats.

@@ -77,6 +77,8 @@ package protocol WriteBackend: QuorumBackend {
   func lookUp<Value>(_ read: (borrowing LiveTables) -> Value) -> Value
   /// Returns an agent's rate limit allowance after `count` more operations; `nil` if unlimited.
   func writeAllowance(of agent: AgentID, after count: Int) -> WriteAllowance?
+  /// The phases of the questions in the ledger.
+  var finalPhases: FinalPhases { get }
   /// Returns the times at which a recent bundle of the lane was sent to storage and became durable.
   func times(ofOwnBundle number: UInt64) -> (stored: Instant, durable: Instant)?
 

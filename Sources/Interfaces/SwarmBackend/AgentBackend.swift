@@ -51,6 +51,8 @@ extension TableBackend {
     return lookUp { $0.sessionCutoff(of: agent) }
   }
 
+  package var finalPhases: FinalPhases { finalSummary.questions }
+
   /// The live tables have an erasure before the ledger does.
   package func canAct(_ agent: AgentID) -> Bool {
     finalSummary.canAct(agent) && !lookUp { $0.erasedAgentCount > 0 && $0.isErased(agent) }

@@ -144,6 +144,8 @@ package final class SwarmHost {
     arrivals = BundleArrivals()
     // A repair may have lost writes that the earlier barrier had vouched for.
     barrier = ReadBarrier(of: self)
+    // Until its peers have had time to connect, the node does not know that it lacks a majority.
+    quorumAssumedUntil = now + .seconds(1)
     retention = RetentionDriver(of: self)
     retention.start()
   }
@@ -258,7 +260,7 @@ package final class SwarmHost {
     submitPendingBatches()
     step(.durable(through: sequence))
     retention.rulings.batchBecameDurable()
-    barrier.recordDurable()
+    barrier.recordProgress()
   }
 
   package func wakeFeed(at instant: Instant) {

@@ -13,7 +13,7 @@ extension TestClient {
   /// Sends a GraphQL request and runs completions until it has a response, which the OpenAPI
   /// contract does not cover.
   func graphQL(
-    _ body: String, token: String? = nil, headers: [HTTPField] = [],
+    _ body: String, at target: String = "/graphql", token: String? = nil, headers: [HTTPField] = [],
     method: HTTPMethod = .post, location: SourceLocation = #_sourceLocation
   ) -> Reply {
     var fields = headers
@@ -22,7 +22,7 @@ extension TestClient {
       fields.append(HTTPField("Content-Type", "application/json"))
     }
     var reply = Reply(response: HTTPResponse(status: 599))
-    guard let request = HTTPRequest(method, "/graphql", headers: fields, body: Array(body.utf8))
+    guard let request = HTTPRequest(method, target, headers: fields, body: Array(body.utf8))
     else { return reply }
     var hasResponded = false
     api.handle(

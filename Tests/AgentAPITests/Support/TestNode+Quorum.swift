@@ -8,6 +8,8 @@ struct ScriptedMajority {
   var isReachable = true
   /// Delivers the writes that the node lacks, at the next round.
   var deliver: (() -> Void)?
+  /// Whether the voters have announced those writes.
+  var isKnownAhead = false
   var roundCount = 0
   var currentAsOf = Instant.origin
   var unexecuted: (includingPanels: [OperationID], otherwise: [OperationID]) = ([], [])
@@ -15,6 +17,7 @@ struct ScriptedMajority {
 
 extension TestNode {
   var hasQuorum: Bool { host.majority.isReachable }
+  var isLagging: Bool { host.majority.isKnownAhead }
   var durablePosition: SwarmPosition { SwarmPosition() }
 
   func isCurrent(since start: Instant) -> Bool {

@@ -81,3 +81,9 @@ test("a refusal does not deny an earlier attempt", async (t) => {
   assert.match(error.message, advice);
   assert.doesNotMatch(error.message, /nothing was written/);
 });
+
+test("a wait for an outcome can name its level", async (t) => {
+  const node = await fakeNode(t, [200, { settled: true }]);
+  await new SwarmOracle(node.url).outcome("q", { consistency: "local" });
+  assert.match(node.requests[0].url, /consistency=local/);
+});

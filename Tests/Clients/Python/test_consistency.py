@@ -70,6 +70,11 @@ class WithoutQuorum(unittest.TestCase):
 
 
 class Outcomes(unittest.TestCase):
+    def test_a_wait_can_name_its_level(self):
+        with FakeNode((200, {"settled": True})) as node, SwarmOracle(node.url) as swarm:
+            swarm.outcome("q", consistency="local")
+            self.assertIn("consistency=local", node.requests[0]["path"])
+
     def test_the_timeout_raises_with_the_tentative_outcome(self):
         async def wait(url):
             async with AsyncSwarmOracle(url) as swarm:

@@ -25,7 +25,7 @@ package struct ReadRounds: Sendable {
 
   /// A peer's response.
   package struct Report: Equatable, Sendable {
-    /// The peer's durable lanes.
+    /// The peer's durable lanes, and the height of its ledger.
     package let position: SwarmPosition
     /// Whether the peer is complete.
     package let isComplete: Bool
@@ -150,7 +150,10 @@ package struct ReadRounds: Sendable {
     var isBehind = false
     for (member, peer) in peers.entries {
       guard let (report, asOf) = peer.ahead else { continue }
-      guard covers(report.position) else {
+      // Only `final` may depend on the ledger, so reads wait for it just briefly.
+      var position = report.position
+      if now >= asOf + Self.patience { position.height = 0 }
+      guard covers(position) else {
         isBehind = true
         continue
       }

@@ -54,15 +54,13 @@ final class IncomingRequest {
     return position
   }
 
-  /// Parses the consistency level that the client has chosen for all its requests.
+  /// Parses the consistency level that the client has chosen for the calls of this request.
   func clientLevel() throws(APIProblem) -> WriteLevel? {
+    if let name = request.query("consistency") {
+      return try CallOptions.level(name, field: "query.consistency")
+    }
     guard let name = try header("X-Consistency") else { return nil }
     return try CallOptions.level(name, field: "X-Consistency")
-  }
-
-  /// The level that the request or its client names. An invalid one is rejected later.
-  var chosenLevel: WriteLevel? {
-    (request.query("consistency") ?? request.headers["X-Consistency"]).flatMap(WriteLevel.init)
   }
 
   /// The time to wait for the node to reach that position, in milliseconds.

@@ -9,6 +9,8 @@ package protocol QuorumBackend: ClockBackend {
   func isCurrent(since start: Instant) -> Bool
   /// Completes with true once `isCurrent`, or with false at the deadline or without a majority.
   func catchUp(since start: Instant, until deadline: Instant, completion: @escaping (Bool) -> Void)
+  /// Whether a peer has reported bundles that this node lacks.
+  var isLagging: Bool { get }
   /// The lanes that are durable on this node.
   var durablePosition: SwarmPosition { get }
   /// Returns the recent operations that have no effect until this node's ledger has executed them.
@@ -57,10 +59,11 @@ extension APIProblem {
   static let localAdvice =
     "use another node, or choose consistency=local to work with this node's copy alone"
 
-  /// The refusal of a node that reaches no majority.
+  /// The refusal of a node that reaches no majority. Its retry delay does not grow, since it costs
+  /// nothing and a partition can heal at any time.
   package static let noQuorum = APIProblem(
     .noQuorum, "this node cannot reach a majority of the voters; \(localAdvice)",
-    retryAfterSeconds: 1, causes: [.alone, .noQuorum])
+    retryAfterSeconds: 1)
 
   /// The refusal of a node that has not caught up with a majority in time.
   package static let notCaughtUp = APIProblem(

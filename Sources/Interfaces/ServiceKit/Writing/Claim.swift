@@ -33,6 +33,31 @@ struct Claim {
     }
   }
 
+  /// Whether a write of another node can make the ledger refuse it.
+  var canBeOvertaken: Bool {
+    if case .ask = operation { true } else { isOpenToRivals }
+  }
+
+  /// Whether this node has learned of such a write since it admitted the operation: another ask
+  /// with its ID, or the end of the question that it answers.
+  func isOvertaken(at backend: any WriteBackend) -> Bool {
+    switch operation {
+    case .ask(let posting):
+      guard let stamp = backend.lookUp({ $0.question(posting.question)?.stamp }) else {
+        return false
+      }
+      return OperationID(stamp) != id
+    case .answer(let posting): return isOver(posting.question, at: backend)
+    case .reveal(let answer): return isOver(answer.posting.question, at: backend)
+    default: return false
+    }
+  }
+
+  private func isOver(_ question: QuestionID, at backend: any WriteBackend) -> Bool {
+    if let lifecycle = backend.finalPhases[question], lifecycle.phase != .open { return true }
+    return backend.lookUp { $0.question(question)?.resolution != nil }
+  }
+
   /// The ledger's code, if it has refused the operation.
   var refusal: FinalQuery<UInt32?> { .refusal(of: OperationStamp(locating: id)) }
 

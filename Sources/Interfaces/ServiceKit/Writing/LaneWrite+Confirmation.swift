@@ -43,6 +43,23 @@ extension LaneWrite {
     let claims = receipt.operations.enumerated().map { index, id in
       Claim(id: id, operation: operations.isEmpty ? nil : operations[index])
     }
+    guard receipt.reached == .quorum, claims.contains(where: \.canBeOvertaken), mayLackRivals
+    else { return try compare(claims, receipt, isDelayed: isDelayed) }
+    // The write has reached its level, so a failed round only leaves the comparison less informed.
+    return try Deferred.attempt { () throws(APIProblem) in try backend.catchUp(context) }.then {
+      _ throws(APIProblem) in try compare(claims, receipt, isDelayed: isDelayed)
+    }
+  }
+
+  /// Whether writes that were acknowledged earlier may have had no effect here yet. The voters
+  /// announce what they hold before they acknowledge, so a node that lags knows it by now.
+  private var mayLackRivals: Bool {
+    backend.isLagging || !backend.unexecutedOperations(includingPanels: false).isEmpty
+  }
+
+  private func compare(_ claims: [Claim], _ receipt: WriteReceipt, isDelayed: Bool)
+    throws(APIProblem) -> Deferred<WriteReceipt>
+  {
     let contested = backend.lookUp { tables in
       var claimsWithRivals: [Claim] = []
       for claim in claims where claim.liveRival(in: tables) != nil {
@@ -50,8 +67,11 @@ extension LaneWrite {
       }
       return claimsWithRivals
     }
-    let isInDoubt = isDelayed && receipt.reached < .final
-    let exposed = isInDoubt ? claims.filter(\.isOpenToRivals) : []
+    let exposed = claims.filter { claim in
+      guard receipt.reached < .final else { return false }
+      if isDelayed, claim.isOpenToRivals { return true }
+      return claim.isOvertaken(at: backend)
+    }
     guard mayHaveLost(receipt) || !contested.isEmpty || !exposed.isEmpty else {
       return .now(receipt)
     }

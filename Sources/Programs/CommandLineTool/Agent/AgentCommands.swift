@@ -194,7 +194,9 @@ enum AgentCommands {
     do {
       question = try client.post(path("/v1/questions", arguments), .object(body), key: key)
     } catch {
-      if (error as? APIRefusal)?.status ?? 500 >= 500 {
+      let status = (error as? APIRefusal)?.status ?? 500
+      // Status 503 means that nothing was written.
+      if status >= 500, status != 503 {
         console.error("to retry without asking twice, add: --idempotency-key \(key)")
       }
       throw error

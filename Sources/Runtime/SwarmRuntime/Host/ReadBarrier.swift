@@ -57,7 +57,9 @@ final class ReadBarrier {
   func serve(_ body: [UInt8], _ id: RequestID) throws(WireError) {
     updateVoters()
     let known = body.isEmpty ? nil : try VotersVersion(decoding: body)
-    let report = rounds.report(swarm.durablePosition, toPeerKnowing: known, at: swarm.now)
+    var position = swarm.durablePosition
+    position.height = swarm.finality.executed.height
+    let report = rounds.report(position, toPeerKnowing: known, at: swarm.now)
     if rounds.isWanted(at: swarm.now) { scheduleTick(after: TimeSpan(nanoseconds: 1)) }
     guard let report else { return swarm.links.cancel(id) }
     let mark = report.isComplete ? [] : [Self.incompleteMark]
@@ -69,7 +71,12 @@ final class ReadBarrier {
     guard requests[id] != nil else { return false }
     let isComplete = frame.first != Self.incompleteMark
     let text = String(decoding: frame.dropFirst(isComplete ? 0 : 1), as: UTF8.self)
-    requests[id]?.report = SwarmPosition(text).map { .init($0, isComplete: isComplete) }
+    guard var position = SwarmPosition(text) else { return true }
+    // Every read would wait in vain for a ledger that is stuck.
+    if position.height > swarm.finality.executed.height, swarm.finalityBlocker != nil {
+      position.height = 0
+    }
+    requests[id]?.report = ReadRounds.Report(position, isComplete: isComplete)
     return true
   }
 
@@ -81,8 +88,8 @@ final class ReadBarrier {
     return true
   }
 
-  /// Compares the reports again, after more bundles have become durable.
-  func recordDurable() {
+  /// Compares the reports again, after bundles have become durable or blocks were executed.
+  func recordProgress() {
     if isBehind { advance() }
   }
 

@@ -191,6 +191,7 @@ extension SwarmHost {
       finality.cut = blocks.cut
       waits.wake(.executedHeight)
       step(.finality(.executed(blocks.reports)))
+      barrier.recordProgress()
       if let last { feedObserver?.becameFinal(blocks.events, through: last.height) }
     case .summary(var summary):
       summary.attach(stores?.settlements)

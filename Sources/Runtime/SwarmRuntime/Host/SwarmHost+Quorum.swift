@@ -15,6 +15,8 @@ extension SwarmHost {
     barrier.catchUp(since: start, until: deadline, completion: completion)
   }
 
+  package var isLagging: Bool { withMachine { !$0.gossip.frontierAhead.entries.isEmpty } }
+
   /// The durable heads, but for those of faulty lanes, which a peer may never accept.
   package var durablePosition: SwarmPosition {
     withMachine { machine in

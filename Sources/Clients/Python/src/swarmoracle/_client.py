@@ -431,10 +431,12 @@ class SwarmOracle(_Client, Resources):
         their URLs. Call it again after members have changed."""
         return self._add_members(self.call(dict, "GET", "/v1/members"))
 
-    def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
+    def outcome(
+        self, question_id: str, *, timeout: float = 60.0, consistency: ClientLevel | None = None
+    ) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it raises `OutcomeTimeout`, which has the
         tentative outcome."""
-        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
+        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout, consistency)
         while True:
             query, seconds = wait.request(time.monotonic())
             try:
@@ -737,10 +739,12 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         """See `SwarmOracle.discover`."""
         return self._add_members(await self.call(dict, "GET", "/v1/members"))
 
-    async def outcome(self, question_id: str, *, timeout: float = 60.0) -> TentativeOutcome:
+    async def outcome(
+        self, question_id: str, *, timeout: float = 60.0, consistency: ClientLevel | None = None
+    ) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it raises `OutcomeTimeout`, which has the
         tentative outcome."""
-        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout)
+        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout, consistency)
         if self._is_closed:
             raise ClientClosed("the client was closed")
         pool = await self._pools.get().get()

@@ -20,7 +20,10 @@ LONGEST_PAUSE = 2.0
 class OutcomeWait:
     """Long polls for an outcome, or short ones with pauses once a long one has been cut off."""
 
-    def __init__(self, question_id: str, is_signed: bool, now: float, timeout: float) -> None:
+    def __init__(
+        self, question_id: str, is_signed: bool, now: float, timeout: float, consistency: str | None = None
+    ) -> None:
+        self._query: dict[str, int | str] = {"consistency": consistency} if consistency else {}
         self.path = f"/v1/questions/{part(question_id)}/consensus"
         self._question_id = question_id
         self._is_signed = is_signed
@@ -30,7 +33,7 @@ class OutcomeWait:
         self._sent_at = now
         self._pause = FIRST_PAUSE
 
-    def request(self, now: float, may_wait: bool = True) -> tuple[dict[str, int], float]:
+    def request(self, now: float, may_wait: bool = True) -> tuple[dict[str, int | str], float]:
         """Returns the query and the timeout of the next call."""
         left = max(self._end - now, 0.0)
         wait = min(left, WAIT_SECONDS)
@@ -40,8 +43,8 @@ class OutcomeWait:
         self._sent_at = now
         self._wait_milliseconds = int(wait * 1_000) if self._can_wait and may_wait else 0
         if self._wait_milliseconds == 0:
-            return {}, max(left, RESPONSE_SECONDS)
-        return {"waitMilliseconds": self._wait_milliseconds}, max(left, wait + RESPONSE_SECONDS)
+            return self._query, max(left, RESPONSE_SECONDS)
+        return self._query | {"waitMilliseconds": self._wait_milliseconds}, max(left, wait + RESPONSE_SECONDS)
 
     def answered(self, outcome: TentativeOutcome, now: float) -> float | None:
         """Returns the seconds until the next call, or `None` if this outcome is the result. Raises at the timeout."""
