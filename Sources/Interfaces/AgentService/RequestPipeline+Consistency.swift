@@ -64,7 +64,7 @@ extension RequestPipeline {
     return try Deferred.attempt { () throws(APIProblem) in try admit(endpoint, context, values) }
       .then { result throws(APIProblem) in
         guard case .failure(let problem) = result, Self.doubtfulRefusals.contains(problem.kind),
-          !context.progress.hasWritten
+          !context.hasWritten
         else { return .now(try result.get()) }
         return try admitWhenCurrent(endpoint, context, values)
       }

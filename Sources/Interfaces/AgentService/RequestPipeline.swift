@@ -29,6 +29,7 @@ package struct RequestPipeline: EndpointCaller {
     var context = context
     context.options.defaultLevel = service.shared.defaultLevel
     guard endpoint.isWrite else { return try dispatch(endpoint, context, values) }
+    context.progress = context.progress ?? WriteProgress()
     return try Deferred.attempt { () throws(APIProblem) in try dispatch(endpoint, context, values) }
       .map { [context] result throws(APIProblem) in
         try result.mapError { reported($0, of: endpoint, context) }.get()
@@ -40,7 +41,7 @@ package struct RequestPipeline: EndpointCaller {
   private func reported(
     _ problem: APIProblem, of endpoint: ServiceEndpoint, _ context: RequestContext
   ) -> APIProblem {
-    let problem = context.progress.reported(problem)
+    let problem = context.hasWritten ? problem.afterWrite : problem
     guard endpoint.kind == .lane else { return problem }
     if problem.kind == .outcomeUnknown { service.undecided.record(endpoint, context) }
     guard problem.kind.status == 503, service.undecided.contains(endpoint, context) else {

@@ -127,7 +127,7 @@ extension ControlHandler {
       if case .refused(let refusal) = result.outcome {
         throw .of(refusal, revision: result.revision)
       }
-      context.progress.recordWrite()
+      context.progress?.recordWrite()
       return result
     }
   }

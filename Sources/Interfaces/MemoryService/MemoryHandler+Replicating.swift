@@ -102,7 +102,7 @@ extension MemoryHandler {
     guard !summaries.isEmpty else { return .now(()) }
     return try view(summaries).map { views throws(APIProblem) in
       guard views.count < summaries.count else { return }
-      context.progress.recordWrite()
+      context.progress?.recordWrite()
       throw APIProblem(
         .notReady,
         "this was already written, but no reachable node has the content; retry, or write it with a"

@@ -31,8 +31,8 @@ package struct RequestContext {
   package var assignedID: IdempotentID?
   /// The idempotency ID and fingerprint that `write` records; set only inside `LaneWrite.once`.
   var keyedRequest: KeyedRequest?
-  /// Whether the request has written.
-  package let progress = WriteProgress()
+  /// Whether the request has written. The pipeline sets it for writes, so reads allocate none.
+  package var progress: WriteProgress?
   /// The objects that the request has locked.
   var locks: HeldObjects?
   /// Whether the response includes the receipts of a write that became final and was accepted.
@@ -78,6 +78,9 @@ package struct RequestContext {
     guard let agent = credentials.agent else { preconditionFailure("the caller is not an agent") }
     return agent
   }
+
+  /// Whether the request has taken effect, or may still do so.
+  package var hasWritten: Bool { progress?.hasWritten ?? false }
 
   /// Whether a write is recorded for retries, as it is inside `once`.
   package var isKeyed: Bool { keyedRequest != nil }

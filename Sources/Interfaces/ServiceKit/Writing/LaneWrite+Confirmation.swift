@@ -24,7 +24,7 @@ extension LaneWrite {
   package func confirm(
     _ ids: [OperationID], as operations: [SwarmOperation] = [], isBatch: Bool = false
   ) throws(APIProblem) -> Deferred<WriteReceipt> {
-    if !ids.isEmpty { context.progress.recordWrite() }
+    if !ids.isEmpty { context.progress?.recordWrite() }
     var call = self
     call.isBatch = isBatch
     return try call.replayed(ids).then { [call] receipt throws(APIProblem) in

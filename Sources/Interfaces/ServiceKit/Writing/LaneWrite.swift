@@ -88,7 +88,7 @@ package struct LaneWrite {
       ) {
         writer.inFlight.subtract(objects)
         unlock()
-        if $0.mayHaveWritten { context.progress.recordWrite() }
+        if $0.mayHaveWritten { context.progress?.recordWrite() }
         done(.success($0.prefix(operations.count)))
       }
     }
@@ -117,8 +117,10 @@ package struct LaneWrite {
     var call = self
     call.context.options.consistency = WriteLevel.final.rawValue
     return try call.reached(operations).map { [call] result throws(APIProblem) in
-      guard case .reached = result else {
-        throw call.abandon(operations, reached: context.options.level)
+      switch result {
+      case .reached: return
+      case .undecided(let level, _): throw call.abandon(operations, reached: level)
+      case .overloaded, .failed: throw call.abandon(operations)
       }
     }
   }
@@ -209,7 +211,7 @@ package struct LaneWrite {
       throw .overloaded(seconds, reason)
     case .failed(let reason):
       writer.metrics.writesFailed += 1
-      let extent = context.progress.hasWritten ? "only a part" : "nothing"
+      let extent = context.hasWritten ? "only a part" : "nothing"
       throw APIProblem(.storageFailed, "\(extent) was written: \(reason); try another node")
     }
   }

@@ -1,7 +1,7 @@
 /// The record of whether a request has taken effect, shared by the copies of its context.
 ///
-/// Clients treat status 503 as proof that nothing was written. The pipeline passes every problem
-/// through `reported`, so no step after a write can break that rule.
+/// Clients treat status 503 as proof that nothing was written. The pipeline applies `afterWrite` to
+/// the problem of a request that has written, so no later step can break that rule.
 package final class WriteProgress {
   /// Whether the request has written, or has found the write of an earlier attempt.
   package private(set) var hasWritten = false
@@ -10,11 +10,6 @@ package final class WriteProgress {
 
   /// Records that the request has taken effect, or may still do so.
   package func recordWrite() { hasWritten = true }
-
-  /// Returns the problem that the client gets when a step of the request fails.
-  package func reported(_ problem: APIProblem) -> APIProblem {
-    hasWritten ? problem.afterWrite : problem
-  }
 }
 
 extension APIProblem {
