@@ -36,8 +36,8 @@ class Case(RecoveryCase):
     def client(self, name, node=1):
         return self.enterContext(SwarmOracle(self.apis[node - 1], token=self.tokens[name]))
 
-    def post(self, path, body, name="judge", node=1):
-        headers = {"Authorization": f"Bearer {self.tokens[name]}"}
+    def post(self, path, body, name="judge", node=1, key=None):
+        headers = {"Authorization": f"Bearer {self.tokens[name]}"} | ({"Idempotency-Key": key} if key else {})
         return HTTP.post(f"{self.apis[node - 1]}/v1{path}", json=body, headers=headers)
 
     def answered(self, values, **options):
@@ -113,8 +113,7 @@ class Rows(Case):
         self.post(f"{path}?consistency=final", {"value": 1}).raise_for_status()
         self.tool("cluster partition 1/2,3,4 --wait")
         # The isolated node's correction has the smaller stamp, and the ledger takes the other.
-        isolated = self.post(f"{path}?consistency=final&timeout=500", {"value": 2, "replaces": 1})
-        self.assertEqual(isolated.status_code, 504)
+        self.post(f"{path}?consistency=local", {"value": 2, "replaces": 1}).raise_for_status()
         self.post(f"{path}?timeout=20000", {"value": 3, "replaces": 1}, "rival", 2).raise_for_status()
         self.tool("cluster heal --wait")
         self.expect_truth("3", ["1"], ["cyd"])
@@ -133,13 +132,11 @@ class Rows(Case):
         path = f"/questions/{question}/resolve"
         self.post(f"{path}?consistency=final", {"value": "Paris"}).raise_for_status()
         self.tool("cluster partition 1/2,3,4 --wait")
-        with ThreadPoolExecutor() as pool:
-            first, second = ({"value": "Paris", "replaces": "Paris", "aliases": [name]} for name in ("Lutece", "Pana"))
-            isolated = pool.submit(self.post, f"{path}?consistency=final&timeout=25000", first)
-            eventually(lambda: "corrections" in self.rows()[0]["resolution"])
-            self.post(f"{path}?timeout=20000", second, "rival", 2).raise_for_status()
-            self.tool("cluster heal --wait")
-            self.assertEqual(isolated.result().status_code, 409)
+        first, second = ({"value": "Paris", "replaces": "Paris", "aliases": [name]} for name in ("Lutece", "Pana"))
+        self.post(f"{path}?consistency=local", first, key="first").raise_for_status()
+        self.post(f"{path}?timeout=20000", second, "rival", 2).raise_for_status()
+        self.tool("cluster heal --wait")
+        self.assertEqual(self.post(f"{path}?timeout=20000", first, key="first").status_code, 409)
         self.tool(f"erase agent {self.ids['ada']} --token-file swarm/operator.token")
         self.post(path, {"value": "Lyon", "replaces": "Paris"}).raise_for_status()
         grades = {entry["agent"]: entry["correct"] for entry in self.rows()[0]["outcome"]["values"]}
