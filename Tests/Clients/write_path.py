@@ -131,7 +131,8 @@ class WritePath(Case):
         self.tool("cluster stop 1")
         with contextlib.closing(sqlite3.connect(f"file:{self.node}/data/main/state.db?mode=ro", uri=True)) as rows:
             scores = rows.execute("SELECT correct, count(*) FROM score WHERE resolved_answers = 2 GROUP BY 1")
-            self.assertEqual(dict(scores), {1: 1, 2: 15})
+            # The ledger has refused the displacing answer, and given the live row the accepted one.
+            self.assertEqual(dict(scores), {2: 16})
         self.assertNotIn("corrupt", (self.node / "node.log").read_text())
 
     def test_choices_recur_after_their_question_is_unloaded(self):
