@@ -62,7 +62,8 @@ class DiskCase(ClusterCase):
 class TornTexts(DiskCase):
     def upsert(self):
         memories = [{"key": f"key {number}", "text": random.randbytes(300).hex()} for number in range(20)]
-        stored = self.send("POST", "/v1/memories/batch", {"memories": memories})["memories"]
+        # At `local`, the cards never wait for the sync of their texts.
+        stored = self.send("POST", "/v1/memories/batch?consistency=local", {"memories": memories})["memories"]
         return {entry["id"]: memory["text"] for entry, memory in zip(stored, memories, strict=True)}
 
     def test_cards_that_outlive_the_commit_of_their_texts_get_them_back(self):

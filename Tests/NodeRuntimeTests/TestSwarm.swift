@@ -119,8 +119,17 @@ final class TestSwarm {
     if let token { headers.append(HTTPField("Authorization", "Bearer \(token)")) }
     if let key { headers.append(HTTPField("Idempotency-Key", key)) }
     if let level { headers.append(HTTPField("X-Consistency", level)) }
-    return try (connection ?? self.connection).send(
-      method: method, url: api + path, headers: headers, body: Array(body.utf8))
+    var response: HTTPClientResponse?
+    // Nodes that have just started refuse a request until they are connected.
+    try eventually("\(api) reaches a majority") {
+      let attempt = try (connection ?? self.connection).send(
+        method: method, url: api + path, headers: headers, body: Array(body.utf8))
+      response = attempt
+      guard attempt.status == 503 else { return true }
+      let text = String(decoding: attempt.body, as: UTF8.self)
+      return !text.contains("this node cannot reach a majority of the voters; use another node")
+    }
+    return try #require(response)
   }
 
   /// Reads from a voter's own replica, unless the path names another level.
