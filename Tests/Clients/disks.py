@@ -5,11 +5,13 @@
 
 import contextlib
 import itertools
+import os
 import random
 import shutil
 import sqlite3
 import subprocess
 import unittest
+from unittest import mock
 
 from local_cluster import HTTP, PROGRAM, ClusterCase
 
@@ -119,7 +121,11 @@ class WithPeers(DiskCase):
         self.survive_all("4 --encrypt")
 
     def test_lost_ledger_records_are_reported_and_repaired(self):
-        self.up("4")
+        # The rise of the protocol version ends the first epoch.
+        with mock.patch.dict(os.environ, SWARMORACLE_RULES="9"):
+            self.up("4")
+        self.tool("cluster down")
+        self.tool("cluster up --detach")
         self.until(lambda: self.send("GET", "/v1/ledger/head")["epoch"] > 1)
         ledger = self.node / "data/finality/ledger/ledger.db"
         losses = "epochs WHERE epoch = (SELECT max(epoch) FROM epochs)", "cut", "rows", "executed"
