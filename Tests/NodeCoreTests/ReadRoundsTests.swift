@@ -166,7 +166,7 @@ struct ReadRoundsTests {
     reader.report(0, from: 1, isComplete: false)
     reader.report(nil, from: 2)
     #expect(!reader.rounds.isCurrent(since: start))
-    reader.pass(ReadRounds.patience)
+    reader.pass(ReadRounds.peerTimeout)
     #expect(reader.rounds.isCurrent(since: start))
   }
 
@@ -210,7 +210,7 @@ struct ReadRoundsTests {
     let start = reader.read(of: [7, 8])
     #expect(reader.ask() == [7, 8])
     reader.report(2, from: 7)
-    reader.pass(ReadRounds.patience)
+    reader.pass(ReadRounds.peerTimeout)
     #expect(!reader.rounds.hasCaughtUp(with: hosts, since: start, at: reader.now))
     reader.held = 2
     reader.pass(.zero)

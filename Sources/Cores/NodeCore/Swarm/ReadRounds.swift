@@ -15,11 +15,11 @@ package import Records
 /// Invariants, checked by `ReadRoundsTests`:
 /// - **Q1** `currentAsOf` never decreases, and needs a majority of every set of voters.
 /// - **Q2** An incomplete voter counts only once no other voter has anything to add: each has been
-///   caught up with, or has not responded for `patience`.
+///   caught up with, or has not responded for `peerTimeout`.
 /// - **Q3** A voter whose report cannot be reached delays no majority of complete voters.
 package struct ReadRounds: Sendable {
   /// The time after which a peer that does not respond is left out.
-  package static let patience = TimeSpan.seconds(1)
+  package static let peerTimeout = TimeSpan.seconds(1)
   /// The time after which a failed request is repeated.
   package static let retryDelay = TimeSpan.milliseconds(50)
 
@@ -50,13 +50,13 @@ package struct ReadRounds: Sendable {
     var vouchedAsOf = Instant.origin
 
     func isSilent(at now: Instant) -> Bool {
-      unansweredSince.map { now >= $0 + ReadRounds.patience } ?? false
+      unansweredSince.map { now >= $0 + ReadRounds.peerTimeout } ?? false
     }
 
     func mayBeAsked(at now: Instant) -> Bool {
       guard !isInFlight, now >= retryAt else { return false }
       // A newer report would move the target away from the reads that wait.
-      return ahead.map { now >= $0.asOf + ReadRounds.patience } ?? true
+      return ahead.map { now >= $0.asOf + ReadRounds.peerTimeout } ?? true
     }
   }
 
@@ -126,7 +126,7 @@ package struct ReadRounds: Sendable {
       var peer = peers[member] ?? Peer()
       guard peer.mayBeAsked(at: now) else { continue }
       // A peer that failed before a pause may be back.
-      let wasPaused = now >= peer.retryAt + Self.patience
+      let wasPaused = now >= peer.retryAt + Self.peerTimeout
       if peer.unansweredSince == nil || wasPaused { peer.unansweredSince = now }
       peer.askedAt = now
       peer.isInFlight = true
@@ -152,7 +152,7 @@ package struct ReadRounds: Sendable {
       guard let (report, asOf) = peer.ahead else { continue }
       // Only `final` may depend on the ledger, so reads wait for it just briefly.
       var position = report.position
-      if now >= asOf + Self.patience { position.height = 0 }
+      if now >= asOf + Self.peerTimeout { position.height = 0 }
       guard covers(position) else {
         isBehind = true
         continue
@@ -174,7 +174,9 @@ package struct ReadRounds: Sendable {
   package mutating func report(
     _ position: SwarmPosition, toPeerKnowing known: VotersVersion?, at now: Instant
   ) -> Report? {
-    if !isComplete { demand.extend(since: changedAt, until: now + Self.patience + Self.patience) }
+    if !isComplete {
+      demand.extend(since: changedAt, until: now + Self.peerTimeout + Self.peerTimeout)
+    }
     guard let version else { return nil }
     guard let known, known.contentHash != version.contentHash else {
       return Report(position, isComplete: isComplete)

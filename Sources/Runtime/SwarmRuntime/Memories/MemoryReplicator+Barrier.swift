@@ -12,7 +12,7 @@ internal import SwarmBackend
 extension MemoryReplicator {
   func catchUp(until deadline: Instant, completion: @escaping (SwarmPosition?) -> Void) {
     // The failure detector gives up on a slow host sooner than the barrier may.
-    let hosts = otherHosts(toleratingSilence: ReadRounds.patience)
+    let hosts = otherHosts(toleratingSilence: ReadRounds.peerTimeout)
     swarm.barrier.catchUp(since: moment.instant, until: deadline, with: hosts) { [swarm] in
       completion($0 ? swarm.durablePosition : nil)
     }
