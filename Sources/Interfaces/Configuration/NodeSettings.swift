@@ -75,6 +75,8 @@ package struct NodeSettings: Hashable, Sendable {
   package var allowsRemoteFaults = false
   /// The restrictions that this node enforces regardless of the cluster's settings.
   package var access = NodeAccess.open
+  /// Whether the operator chose to serve other hosts without tokens or TLS, with `--insecure`.
+  package var isInsecure = false
   /// Placement labels: a space with a label is stored on the nodes that have it.
   package var labels: [String] = []
   /// Log lines below this level are not written.
@@ -155,6 +157,7 @@ package struct NodeSettings: Hashable, Sendable {
     isReadOnly = try fields.optionalFlag("readOnly") ?? false
     allowsRemoteFaults = try fields.optionalFlag("remoteFaults") ?? false
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .open
+    isInsecure = try fields.optionalFlag("insecure") ?? false
     labels = try fields.optionalLabels("labels") ?? []
     trashDays = try fields.optionalInteger("trashDays", in: 0...3_650) ?? trashDays
     signedRetentionSecondsMin = try fields.optionalInteger(
@@ -335,6 +338,7 @@ extension NodeSettings {
       fields.append(JSONMember(key: "signedRetentionSecondsMin", value: .number(seconds)))
     }
     if access != .open { fields.append(JSONMember(key: "access", value: access.json)) }
+    if isInsecure { fields.append(JSONMember(key: "insecure", value: .bool(true))) }
     if let backup { fields.append(JSONMember(key: "backup", value: backup.json)) }
     if let embeddings { fields.append(JSONMember(key: "embeddings", value: embeddings.json)) }
     fields += [

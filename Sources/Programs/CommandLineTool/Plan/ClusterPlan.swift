@@ -12,7 +12,7 @@ struct ClusterPlan {
   let bootstrap: ClusterBootstrap
   /// The CA that has issued their certificates, if the plan has its own.
   let authority: PrivateAuthority?
-  /// Whether the plan was made with `--secure`.
+  /// Whether the members use TLS, require tokens and encrypt their data.
   let isSecure: Bool
   /// The release of the Helm chart, if the members are its pods.
   let helm: HelmRelease?
@@ -21,7 +21,6 @@ struct ClusterPlan {
 
   init(_ arguments: ArgumentList, hosts names: [String], helm: HelmRelease? = nil) throws {
     let isByName = arguments.has("by-name") || helm != nil
-    let isSecure = arguments.has("secure") || helm != nil
     let port = try ClusterPlan.port("port", arguments, default: 4_001)
     let apiPort = try ClusterPlan.port("api-port", arguments, default: 8_001)
     let hosts = try ClusterPlan.hosts(names, port: port, isByName: isByName)
@@ -36,6 +35,8 @@ struct ClusterPlan {
     if let wildcard, !isByName, wildcard.contains(":") != endpoints[0].isIPv6 {
       throw UsageError("--listen \(wildcard) does not accept connections to \(endpoints[0].host)")
     }
+    let isOnNetwork = wildcard != nil || !endpoints.allSatisfy(\.isLoopback)
+    let isSecure = try ClusterPlan.isSecure(arguments, isOnNetwork: isOnNetwork)
     let tlsNames = try arguments.values("tls-name").map(PrivateAuthority.host)
     let (authority, files) = try ClusterPlan.certify(
       hosts, endpoints, tlsNames, isSecure: isSecure, arguments)
@@ -52,6 +53,7 @@ struct ClusterPlan {
       if isSecure || arguments.has("encrypt") {
         settings.masterKeyFile = "../master-keys/\(settings.name).key"
       }
+      settings.isInsecure = arguments.has("insecure")
       if isSecure {
         settings.access = .closed
         settings.operatorTokenFile = OperatorToken.hashFileName
@@ -114,17 +116,18 @@ struct ClusterPlan {
   /// Whether the members have master keys.
   var isEncrypted: Bool { bootstrap.settings[0].masterKeyFile != nil }
 
-  /// The warning for an unsecured cluster that other hosts can reach.
-  var warning: String? {
-    guard !isSecure, !bootstrap.settings.allSatisfy(\.apiListen.isLoopback) else { return nil }
-    let plain = bootstrap.settings[0].apiTLS == nil ? ", tokens are sent in plain text," : ","
-    return "warning: anyone who can reach these nodes can register and read\(plain) and every host "
-      + "has the operator token; plan with --secure unless the network is trusted"
-  }
-
   /// The API and peer addresses of each member.
   private var endpoints: [(api: String, quic: String)] {
     zip(hosts, bootstrap.settings).map { ($1.apiURL, "\($0.seed)") }
+  }
+
+  /// A plan that other hosts can reach is secure, unless the operator opts out.
+  private static func isSecure(_ arguments: ArgumentList, isOnNetwork: Bool) throws -> Bool {
+    guard arguments.has("insecure") else { return isOnNetwork || arguments.has("secure") }
+    if let other = ["secure", "helm"].first(where: arguments.has) {
+      throw UsageError("--insecure cannot be used with --\(other)")
+    }
+    return false
   }
 
   private static func hosts(_ names: [String], port: UInt16, isByName: Bool) throws -> [PlannedHost]
@@ -150,7 +153,9 @@ struct ClusterPlan {
     let userFiles = try readTLS(arguments)
     guard isSecure, userFiles.isEmpty else {
       guard names.isEmpty else {
-        throw UsageError("--tls-name requires --secure and cannot be used with --certificate")
+        throw UsageError(
+          "--tls-name needs the plan's own CA: omit --insecure and --certificate, and on "
+            + "loopback pass --secure")
       }
       return (nil, userFiles.isEmpty ? [] : hosts.map { _ in userFiles })
     }

@@ -15,8 +15,9 @@ enum PlanCommand {
       "listen on all interfaces, for example behind NAT (default: HOST)"),
     .flag("by-name", "do not resolve names now; hosts get their addresses at startup"),
     .flag("archives", "create node-1.tar and so on instead of directories"),
-    .flag("secure", "TLS, closed registration and reads, a hashed operator token"),
-    .flag("encrypt", "encrypt each node at rest; implied by --secure"),
+    .flag("secure", "TLS, tokens and encryption on loopback too"),
+    .flag("insecure", "no TLS or encryption; anyone on the network can register and read"),
+    .flag("encrypt", "encrypt each node at rest, even on loopback or with --insecure"),
     .value("tls-name", "HOST", "additional name for every certificate; may be repeated"),
     .value("certificate", "FILE", "serve the API over TLS with this certificate on all hosts"),
     .value("private-key", "FILE", "private key of that certificate"),
@@ -34,11 +35,11 @@ enum PlanCommand {
       and again whenever addresses change. The plan directory also contains cluster.json
       and operator.token, for operating the cluster from this host.
 
-      Use --secure on any network that others can reach. The API then uses TLS, with
-      certificates from a new private CA unless you pass --certificate. From the first
-      boot, registration requires the operator token and reads require a token. Nodes
-      store only the hash of the operator token, and encrypt their data, each with its own
-      key from the directory master-keys.
+      A plan with any address other than loopback is secure, unless you pass --insecure.
+      The API uses TLS, with certificates from a new private CA unless you pass
+      --certificate. From the first boot, registration requires the operator token and
+      reads require a token. Nodes store only the hash of the operator token, and encrypt
+      their data, each with its own key from the directory master-keys.
       With --helm, the plan also has values.json for the chart in configs/helm.
       """,
     options: [
@@ -48,7 +49,8 @@ enum PlanCommand {
       Subcommand.Example(
         "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "four initial members, in ./plan"),
       Subcommand.Example(
-        "cluster plan --secure 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4", "the same, locked down"),
+        "cluster plan --insecure 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4",
+        "the same, open to everyone on the network"),
       Subcommand.Example(
         "cluster plan --by-name --archives swarm-0.peers swarm-1.peers swarm-2.peers",
         "for containers"),
@@ -70,7 +72,6 @@ enum PlanCommand {
     let builder = state?.initialState(security: NodeSecurity(plan.bootstrap.settings[0]), console)
     try make(plan, in: directory, archives: arguments.has("archives"), with: builder)
     if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
-    if let warning = plan.warning { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))
     return state?.exitStatus ?? ExitStatus.success
   }
