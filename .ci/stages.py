@@ -89,6 +89,7 @@ PHASES = [
               " Membership.test_an_invitation_is_revocable_and_expires"),
         Stage("failover", f"{SUITE} failover", "{} Table.test_isolated Table.test_behind_a_proxy Rule"),
         Stage("embedded", f"{SUITE} embedded", SAME),
+        Stage("contexts", f"{SUITE} contexts", SAME),
         Stage("workers", f"{SUITE} workers", "{} Quick Notebook"),
         Stage("shared-state", f"{SUITE} shared_state", "{} Swarms Leases"),
         Stage("signed", f"{SUITE} signed", "{} Vectors Questions Manual"),

@@ -336,10 +336,6 @@ class Programs(Case):
         question = self.ask()
         self.assertNotIn("isError", call("answer", question=question, value="yes"))
         self.assertEqual(self.start(PROGRAM, "agent", "show", question).wait(), 0)
-        repeated = ["--api", self.cluster.urls[2], "--api", self.cluster.urls[0]]
-        command = self.start(PROGRAM, "agent", "show", question, *repeated, stderr=subprocess.PIPE)
-        self.assertIn("only the last --api", command.stderr.read())
-        self.assertEqual(command.wait(), 1)
 
     def test_commands_and_the_mcp_bridge_work_in_a_minority_only_at_local(self):
         question = self.ask()

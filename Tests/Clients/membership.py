@@ -230,6 +230,7 @@ class Membership(ClusterCase):
         self.up("4")
         self.tool(f"context add writer --api {self.apis[0]} --token-file agent.token")
         self.tool("context add operator --dir swarm")
+        self.tool("context use writer")
         self.tool("kv put key value")
         self.tool("settings", 1)
         self.tool("settings --context operator")

@@ -7,14 +7,14 @@ internal import ProgramKit
 enum ContextCommands {
   static let all = [add, use, list, remove]
 
-  /// Applies the context to a command, and says so where `./swarm` could be expected instead.
+  /// Applies the context to a command, and says so if `./swarm` takes the current one's place.
   static func load(into arguments: inout ArgumentList, _ console: Console) throws {
     try arguments.loadContext()
-    guard let context = arguments.context, !arguments.has("context"),
-      LocalCluster.exists(in: LocalCluster.defaultDirectory),
-      !Files.areSame(context.directory ?? "", LocalCluster.defaultDirectory)
-    else { return }
-    console.error("using the context \(context.name), not ./\(LocalCluster.defaultDirectory)")
+    let isNamed =
+      ["api", "dir", "context"].contains(where: arguments.has)
+      || ["SWARMORACLE_API", "SWARMORACLE_CONTEXT"].contains { Environment.value($0) != nil }
+    guard !isNamed, arguments.context == nil, let name = SavedContext.currentName else { return }
+    console.error("using the running ./\(LocalCluster.defaultDirectory), not the context \(name)")
   }
 
   private static let add = Subcommand(
@@ -23,7 +23,8 @@ enum ContextCommands {
     details: """
       Saves paths, not secrets, in ~/.config/swarmoracle/contexts, and replaces a context
       of that name. --dir supplies whatever the other options leave out. The first context
-      becomes the current one. A context learns the addresses of later members.
+      becomes the current one; after adding another, choose between them with context use.
+      A context learns the addresses of later members.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "directory of a plan or a local cluster"),
@@ -60,7 +61,12 @@ enum ContextCommands {
     }
     let isFirst = SavedContext.names.isEmpty
     try context.save()
-    if isFirst { try SavedContext.select(context.name) }
+    // The next command may be meant for the new cluster or for the current one.
+    let candidates = SavedContext.candidateNames
+    let isNewCandidate = !candidates.isEmpty && !candidates.contains(context.name)
+    if isFirst || isNewCandidate {
+      try SavedContext.setCandidates((isFirst ? [] : candidates) + [context.name])
+    }
     let state =
       SavedContext.currentName == context.name
       ? "it is the current one" : "select it with: \(ThisProgram.name) context use \(context.name)"
@@ -72,15 +78,15 @@ enum ContextCommands {
     "context use", group: .node, summary: "Select the cluster that later commands address",
     usage: "NAME",
     details: """
-      The name none selects no context. --api, --dir, --context, SWARMORACLE_API and
-      SWARMORACLE_CONTEXT take precedence. Commands that act on local processes or files,
-      such as cluster kill, ignore contexts.
+      The name none selects no context. --api, --dir, --context, SWARMORACLE_API,
+      SWARMORACLE_CONTEXT and a running ./swarm take precedence. Commands that act on local
+      processes or files, such as cluster kill, ignore contexts.
       """, options: [.output], positionalMax: 1,
     examples: [.init("context use production", "until the next context use")]
   ) { arguments, console in
     let text = try arguments.argument(0, "NAME")
     let name = text == SavedContext.noneName ? nil : try SavedContext(loading: text).name
-    try SavedContext.select(name)
+    try SavedContext.setCandidates(name.map { [$0] } ?? [])
     console.write(arguments, ["current": .text(name)], "the current context is \(text)\n")
     return ExitStatus.success
   }

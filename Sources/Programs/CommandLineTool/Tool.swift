@@ -52,9 +52,9 @@ package struct Tool: Sendable {
       if command.options.contains(SavedContext.option) {
         try ContextCommands.load(into: &list, console)
       }
-      if list.values("api").count > 1, !["mcp", "context add"].contains(command.name) {
-        console.error(
-          "warning: only the last --api is used; to fail over, separate the URLs with commas")
+      let takesSeveralURLs = ["mcp", "context add"].contains(command.name)
+      guard Set(list.values("api")).count <= 1 || takesSeveralURLs else {
+        throw UsageError("--api is given twice: for failover, separate the URLs with commas")
       }
       if command.group == .benchmark, let warning = ThisProgram.quickBuildWarning {
         console.error("warning: \(warning)")

@@ -151,12 +151,11 @@ package struct ArgumentList: Sendable {
     guard !isNamed || !has("context") else {
       throw UsageError("use either --context, --api or --dir")
     }
-    let hasOtherTarget = isNamed || Environment.value("SWARMORACLE_API") != nil
-    guard has("context") || !hasOtherTarget,
-      let name = value("context") ?? Environment.value("SWARMORACLE_CONTEXT")
-        ?? SavedContext.currentName, name != SavedContext.noneName
-    else { return }
-    context = try SavedContext(loading: name)
+    if let name = value("context") {
+      context = name == SavedContext.noneName ? nil : try SavedContext(loading: name)
+    } else if !isNamed, Environment.value("SWARMORACLE_API") == nil {
+      context = try SavedContext.implied()
+    }
   }
 
   /// Whether JSON output was requested.

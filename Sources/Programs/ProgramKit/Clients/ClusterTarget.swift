@@ -3,8 +3,8 @@ internal import HTTPClient
 internal import Platform
 
 /// The cluster that a command addresses. The first of these names it: `--api`, `--dir` or
-/// `--context`; `$SWARMORACLE_API`; `$SWARMORACLE_CONTEXT`; the current context; `./swarm`;
-/// `./plan`.
+/// `--context`; `$SWARMORACLE_API` or `$SWARMORACLE_CONTEXT`; a running `./swarm`; the current
+/// context; a stopped `./swarm`; `./plan`. ``DefaultCluster`` refuses what is ambiguous.
 package struct ClusterTarget: Sendable {
   package static let planDirectory = "plan"
   package static let directoryOption = Option.value(
@@ -33,6 +33,7 @@ package struct ClusterTarget: Sendable {
       isNamed = true
     } else if let text = arguments.value("api") ?? Environment.value("SWARMORACLE_API") {
       urls = try Self.list(text)
+      if !arguments.has("api") { try DefaultCluster()?.checkEnvironment(urls: urls) }
       directory = nil
       isNamed = true
     } else {

@@ -29,11 +29,40 @@ package struct SavedContext: Sendable {
       .sorted()
   }
 
-  /// The name that `context use` has selected.
+  /// The name that `context use` has selected, followed by those that were added since.
+  package static var candidateNames: [String] {
+    let text = String(decoding: Files.contents(of: candidatesFile) ?? [], as: UTF8.self)
+    return text.split(whereSeparator: \.isWhitespace).map(String.init)
+  }
+
+  /// The name of the current context; `nil` if there is none, or the user has yet to choose.
   package static var currentName: String? {
-    Files.contents(of: "\(home)/current").map {
-      String(String(decoding: $0, as: UTF8.self).trimmed)
+    let names = candidateNames
+    return names.count == 1 ? names[0] : nil
+  }
+
+  private static var candidatesFile: String { "\(home)/current" }
+
+  /// Returns the context of a command whose options name no cluster, if any.
+  ///
+  /// - Throws: ``UsageError`` if the user could mean several clusters.
+  static func implied() throws -> SavedContext? {
+    let variable = Environment.value("SWARMORACLE_CONTEXT")
+    let names = variable.map { [$0] } ?? candidateNames
+    guard let name = names.first, name != noneName else { return nil }
+    let local = try DefaultCluster()
+    let prefersLocal = variable == nil && (local?.isRunning ?? false)
+    guard names.count == 1 else {
+      if prefersLocal { return nil }
+      throw UsageError(
+        "the context could be \(names.joined(separator: " or ")): pass --context NAME, or "
+          + "choose one with \(ThisProgram.name) context use NAME")
     }
+    let context = try SavedContext(loading: name)
+    guard let local, !local.isNamed(by: context) else { return context }
+    if prefersLocal { return nil }
+    let source = variable == nil ? "the current context" : "SWARMORACLE_CONTEXT"
+    throw local.conflict(with: "\(source) is \(name)", option: "--context \(name)")
   }
 
   /// Creates an empty context.
@@ -77,10 +106,10 @@ package struct SavedContext: Sendable {
   var endpointsFile: String { "\(Self.home)/\(name).endpoints" }
   private var path: String { "\(Self.home)/\(name).json" }
 
-  /// Selects the context of later commands, or none.
-  package static func select(_ name: String?) throws {
-    guard let name else { return try Files.removeIfPresent("\(home)/current") }
-    try Files.replace("\(home)/current", with: Array("\(name)\n".utf8))
+  /// Sets the candidates for the context of later commands: one selects it.
+  package static func setCandidates(_ names: [String]) throws {
+    guard !names.isEmpty else { return try Files.removeIfPresent(candidatesFile) }
+    try Files.replace(candidatesFile, with: names.flatMap { "\($0)\n".utf8 })
   }
 
   /// Saves the context, replacing one of the same name.
@@ -92,7 +121,7 @@ package struct SavedContext: Sendable {
 
   /// Deletes the context, and none of the files that it names.
   package func remove() throws {
-    if Self.currentName == name { try Self.select(nil) }
+    try Self.setCandidates(Self.candidateNames.filter { $0 != name })
     try Files.removeIfPresent(endpointsFile)
     try Files.remove(path)
   }
