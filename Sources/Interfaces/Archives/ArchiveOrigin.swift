@@ -1,9 +1,10 @@
 package import Configuration
+internal import ControlCore
 internal import Primitives
 package import Records
 package import Wire
 
-/// The protections that a node gets from its `node.json`. A restore does not carry them over.
+/// The protections that a node gets from its own files. A restore gives them to the new nodes.
 package struct NodeSecurity: OptionSet, Hashable, Sendable {
   package static let tls = NodeSecurity(rawValue: 1)
   package static let encryptionAtRest = NodeSecurity(rawValue: 2)
@@ -25,6 +26,7 @@ package struct NodeSecurity: OptionSet, Hashable, Sendable {
   package init(_ node: NodeConfiguration) {
     self.init(node.settings)
     if node.masterKey != nil { insert(.encryptionAtRest) }
+    if let policy = node.accessPolicy, policy.isClosed { insert(.closedAccess) }
   }
 }
 

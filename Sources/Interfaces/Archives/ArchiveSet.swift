@@ -78,12 +78,14 @@ package struct ArchiveSet {
   }
 
   /// Reads the genesis, which is not verified.
-  package func genesis() throws -> Genesis {
-    guard case .genesis(let bytes)? = try ArchiveReader(path: last.path, secret: secret).next()
+  package func genesis() throws -> Genesis { try genesis(of: last) }
+
+  func genesis(of archive: ArchiveSummary) throws -> Genesis {
+    guard case .genesis(let bytes)? = try ArchiveReader(path: archive.path, secret: secret).next()
     else {
-      throw ArchiveError(path: last.path, reason: "it has no genesis document")
+      throw ArchiveError(path: archive.path, reason: "it has no genesis document")
     }
-    return try Genesis(json: bytes, source: last.path)
+    return try Genesis(json: bytes, source: archive.path)
   }
 
   /// Reads the newest control state; `nil` if no archive has one.

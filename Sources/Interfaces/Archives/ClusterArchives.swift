@@ -35,10 +35,26 @@ package struct ClusterArchives {
     return names.filter { !inTime.contains($0) }
   }
 
-  /// Returns the number of chains that had a name by the requested time.
-  package func chainCount(of name: String) -> Int {
-    let headers = catalog.archives.map(\.header).filter(options.isInTime)
-    return Set(headers.filter { $0.swarmName == name }.map(\.chain)).count
+  /// Returns the newest header of every other swarm that had the name of this set's, and of which
+  /// that one is not a restored form.
+  package func namesakes(of set: ArchiveSet) throws -> [ArchiveHeader] {
+    guard let own = try set.genesis().swarm else { return [] }
+    var others: [ArchiveSummary] = []
+    for archive in catalog.archives.reversed() where archive.header.swarmName == own.name {
+      if !others.contains(where: { $0.header.chain == archive.header.chain }) {
+        others.append(archive)
+      }
+    }
+    // An archive that cannot be read does not show that it is related.
+    let documents = others.compactMap { try? set.genesis(of: $0).swarm }
+    // A restore keeps half of an unsigned swarm's nonce. A signed swarm only names its base.
+    var lineage = documents.filter { $0.nonce.high == own.nonce.high }
+    while let base = documents.first(where: { other in
+      !lineage.contains(other) && lineage.contains { $0.base?.chain == other.chain }
+    }) {
+      lineage.append(base)
+    }
+    return others.map(\.header).filter { header in !lineage.contains { $0.chain == header.chain } }
   }
 
   /// Returns the archives of the trusted genesis's swarm, or else of the newest swarm with a name.

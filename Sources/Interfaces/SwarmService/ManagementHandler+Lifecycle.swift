@@ -332,9 +332,6 @@ extension ManagementHandler {
       guard let swarm = state.swarm(named: request.name) else {
         throw APIProblem(SwarmRefusal.terminating)
       }
-      let warning =
-        request.encrypted != nil || swarm.settings.isEncrypted
-        ? nil : "\(swarm.name) is not encrypted, because too few of its hosts have a master key"
       return .later { done in
         awaitHosts(of: swarm) {
           guard state.swarm(swarm.number) != nil else {
@@ -344,7 +341,7 @@ extension ManagementHandler {
             .success(
               SwarmView(
                 swarm: swarm, members: members, state: $0 ? nil : "starting",
-                adminToken: token.shown, warning: warning)))
+                adminToken: token.shown)))
         }
       }
     }

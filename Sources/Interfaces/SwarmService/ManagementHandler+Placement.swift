@@ -14,7 +14,7 @@ extension ManagementHandler {
   }
 
   /// Places a swarm on `requestedHosts`, or else on `count` automatically selected hosts. If
-  /// `encrypted` is `nil`, the swarm is encrypted when enough hosts have a master key.
+  /// `encrypted` is `nil`, the swarm is encrypted unless no node has a master key.
   func place(on requestedHosts: [NodeID]?, count: Int?, encrypted: Bool?, followsHosts: Bool)
     throws(APIProblem)
     -> Deferred<
@@ -35,14 +35,12 @@ extension ManagementHandler {
     // A node of a group returns with a new key, which such a swarm cannot accept by itself.
     let needsStableKeys = !followsHosts || count < 4
     let unstable = Set(needsStableKeys ? state.groups.flatMap(state.members).map(\.node) : [])
-    let mayEncrypt = encrypted ?? true
-    let needsReports = mayEncrypt || requestedHosts == nil
-    return try reports(from: needsReports ? nodes : []).then {
+    let needsReports = encrypted != false || requestedHosts == nil
+    let others = encrypted == nil ? candidates.map(\.node).filter { !nodes.contains($0) } : []
+    return try reports(from: needsReports ? nodes + others : []).then {
       reports throws(APIProblem) in
-      let masterKeyCount = reports.values.count(where: \.hasMasterKey)
-      // A node that does not respond must not turn encryption off.
-      let silentCount = nodes.count - reports.count
-      let encryptsByDefault = masterKeyCount > 0 && masterKeyCount + silentCount >= count
+      let masterKeyCount = nodes.compactMap { reports[$0] }.count(where: \.hasMasterKey)
+      let encryptsByDefault = reports.values.contains(where: \.hasMasterKey)
       guard encrypted ?? encryptsByDefault else {
         return .now(
           (requestedHosts ?? spread(count, over: candidates, avoiding: unstable, reports), false))
@@ -77,7 +75,8 @@ extension ManagementHandler {
     return APIProblem(
       .noHosts,
       "an encrypted swarm needs hosts with a master key: \(reasons.joined(separator: ", ")); "
-        + "choose other hosts, or see 'swarmoracle keys init --help'")
+        + "choose other hosts, see 'swarmoracle keys init --help', or set encrypted to false "
+        + "(--no-encrypted)")
   }
 
   /// Spreads writable hosts across regions and zones, preferring those with the fewest swarms.

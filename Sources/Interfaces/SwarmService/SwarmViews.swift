@@ -92,7 +92,6 @@ struct SwarmView: DescribedObject {
   /// A state that the record does not show.
   var state: String?
   var adminToken: String?
-  var warning: String?
 
   var createdID: String? { swarm.name }
 
@@ -126,9 +125,6 @@ struct SwarmView: DescribedObject {
     Property("hosts") { view in view.swarm.hosts.map { HostView($0, among: view.members) } },
     Property(optional: "adminToken", note: "Shown only once. Absent if the request supplied one.") {
       $0.adminToken
-    },
-    Property(optional: "warning", note: "A default of the preset that creation could not apply.") {
-      $0.warning
     },
     Property("desiredAgents", note: "The pool size that the autoscaler asks for.") {
       $0.swarm.scale.agents

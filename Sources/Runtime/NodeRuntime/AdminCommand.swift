@@ -25,7 +25,7 @@ package enum AdminCommand: Equatable, Sendable {
   /// Delete a swarm's files from the trash, and optionally its orphaned ones.
   case purge(orphans: Bool = false)
   /// Create the swarm that `SwarmRestore` has prepared in a directory.
-  case restore(from: String, allowsCopy: Bool, protects: Bool = false, joins: Bool = false)
+  case restore(from: String, allowsCopy: Bool, joins: Bool = false)
   /// Rotate the data keys of one swarm, or all.
   case rotateKeys(swarm: String?, waits: Bool)
   /// Scrub the databases now.
@@ -137,10 +137,11 @@ package enum AdminCommand: Equatable, Sendable {
       try object.expect(["command", "swarm", "orphaned"])
       return .purge(orphans: try object.flag("orphaned"))
     default:
+      // The command line sends `protect`, which nodes of the previous release need.
       try object.expect(["command", "from", "allowCopy", "protect", "join"])
       return try .restore(
         from: object.text("from"), allowsCopy: object.flag("allowCopy"),
-        protects: object.flag("protect"), joins: object.flag("join"))
+        joins: object.flag("join"))
     }
   }
 

@@ -47,8 +47,8 @@ extension NodeHost {
       switch command {
       case .purge(let orphans):
         fleet.purge(name, includingOrphans: orphans) { reply(NodeHost.line("purged", $0)) }
-      case .restore(let directory, let isCopy, let protects, let joins):
-        RestoreJob(in: fleet, isCopy: isCopy, protects: protects, joins: joins) {
+      case .restore(let directory, let isCopy, let joins):
+        RestoreJob(in: fleet, isCopy: isCopy, joins: joins) {
           reply(NodeHost.line($0))
         }
         .start(from: directory)
@@ -286,6 +286,8 @@ extension NodeHost {
           members.prefix(256).map {
             ["node": .string($0.node.key.hexadecimal), "name": .string($0.name)]
           }))
+      writer.key("eligibleHosts")
+      writer.integer(fleet.hostCandidates.count)
       writer.key("change")
       writer.value(ownChange)
       writer.key("troubles")

@@ -23,7 +23,7 @@ enum RecoverCommand {
 
       --sole-voter makes this node the only Raft voter. That restores the control plane
       after a majority of the voters is permanently lost, but can lose what they committed
-      without this node. Run it without --apply first to see the consequences.
+      without this node. Stop every node first, and use it on one node only.
 
       Exits 0 if everything is valid or was repaired. Exits 1 if data is corrupt and
       --apply was not given, if the repair failed, or if the node is running.
@@ -89,7 +89,8 @@ enum RecoverCommand {
     try repair.apply()
     console.line(
       console.colored("this node is now the only voter", .green)
-        + ": start it, then the remaining nodes"
+        + ": start it, and then the others one at a time, since a majority of the old voters "
+        + "that starts together forms a second cluster"
     )
     return ExitStatus.success
   }

@@ -50,19 +50,17 @@ struct SoleVoterRepair {
     let names = otherVoters.map(\.key.short)
     console.line("  other voters: \(names.isEmpty ? "none" : names.joined(separator: ", "))")
     console.line("  repair: make this node the only voter, keeping its whole log")
-    let warning = """
-      WARNING: do this only if a majority of the voters is permanently lost, and on one node only.
-      Keys, leases, locks, roles and settings that the others committed without this node are lost.
-      Stop every other node first. Once this node is running, start them one at a time: each
-      replaces its control plane state with this node's and becomes a voter again automatically.
-      If a majority of the former voters starts together, it continues without this node and
-      never follows it. Questions and answers are not affected.
-      """
-    for line in warning.split(separator: "\n") { console.line(console.colored("  \(line)", .red)) }
+    console.line(
+      "  loses: the keys, leases, locks, roles and settings that the others committed without it")
   }
 
   /// Applies the repair; the node must be stopped.
   func apply() throws {
+    // Running voters could keep or regain a majority of their own, which never follows this node.
+    if let address = configuration.runningMember() {
+      throw WorkFailure(
+        "a node of this cluster is running at \(address); stop every node, and repeat the command")
+    }
     if let corruption = report.corruptions.first,
       try ControlRepair(node: configuration.directory, data: configuration.dataDirectory).truncate()
         == nil

@@ -23,7 +23,8 @@ enum ClusterCommands {
         until Ctrl-C; with --detach, returns once every node is ready. A node that is not
         ready after 30 s is stopped while the others keep running, and --detach then exits
         1. Removed nodes stay down. In a new cluster, the first ten nodes are BFT
-        validators.
+        validators. With --from, it is as protected as the lost one, and N defaults to the
+        number of its validators, if that is greater.
         """,
       options: [
         directoryOption,
@@ -35,6 +36,7 @@ enum ClusterCommands {
           "log level of a new cluster: debug, info, warning or error"),
         .flag("encrypt", "encrypt a new cluster's nodes, with the key DIR/master.key"),
         .value("master-key", "FILE", "encrypt with this key instead; generated if missing"),
+        .flag("insecure", "with --from, do not keep the lost cluster's TLS and closed access"),
       ] + ArchivedState.options, positionalMax: 1,
       examples: [
         Subcommand.Example("cluster up 4", "run four nodes in ./swarm until Ctrl-C"),

@@ -41,6 +41,9 @@ struct ClusterUp {
       try arguments.value("master-key").map(Files.absolute)
       ?? (arguments.has("encrypt") ? LocalCluster.masterKeyFile : nil)
     state = try ArchivedState(arguments)
+    guard state != nil || !arguments.has("insecure") else {
+      throw UsageError("--insecure requires --from: a local cluster serves only this host")
+    }
     self.launcher = launcher
     self.console = console
   }
@@ -52,7 +55,9 @@ struct ClusterUp {
     if areReady { try waitForRestoredSwarms(cluster) }
     if createsEnvironments { try SwarmCreation.createEnvironments(in: cluster, console) }
     show(cluster)
-    if masterKeyFile == LocalCluster.masterKeyFile, Files.exists("\(directory)/master.key") {
+    if let state { console.write(try state.instructions(in: directory)) }
+    let hasOwnKey = masterKeyFile == LocalCluster.masterKeyFile || state != nil
+    if hasOwnKey, Files.exists("\(directory)/master.key") {
       console.error("the master key is \(directory)/master.key; keep it out of copies of the data")
     }
     if let warning = ClusterBootstrap.warning(count: cluster.indices.count) {
@@ -67,7 +72,7 @@ struct ClusterUp {
     let killed = try finalCluster.stop(finalCluster.running)
     for index in killed { console.error("node-\(index) did not stop within 10 s and was killed") }
     console.error("all nodes stopped; cluster up restarts them")
-    return ExitStatus.success
+    return state?.exitStatus ?? ExitStatus.success
   }
 
   private func waitForRestoredSwarms(_ cluster: LocalCluster) throws {
@@ -161,10 +166,7 @@ struct ClusterUp {
     let cluster =
       LocalCluster.exists(in: directory)
       ? try LocalCluster(opening: directory, launcher: launcher)
-      : try LocalCluster(
-        creating: directory, count: count ?? 4, basePort: basePort, logLevel: logLevel,
-        masterKeyFile: masterKeyFile,
-        with: state?.initialState(console), launcher: launcher)
+      : try create()
     for node in cluster.file.nodes
     where try masterKeyFile != nil && !NodeEncryption(node.dir).isEncrypted {
       throw ConfigurationError(
@@ -193,6 +195,17 @@ struct ClusterUp {
           + "or choose another --dir")
     }
     return cluster
+  }
+
+  private func create() throws -> LocalCluster {
+    guard let state else {
+      return try LocalCluster(
+        creating: directory, count: count ?? LocalCluster.defaultCount, basePort: basePort,
+        logLevel: logLevel, masterKeyFile: masterKeyFile, launcher: launcher)
+    }
+    return try state.createLocalCluster(
+      in: directory, count: count, basePort: basePort, logLevel: logLevel,
+      masterKeyFile: masterKeyFile, launcher: launcher, console)
   }
 
   /// Nodes keep running when their directory is deleted, and no file tracks them any more.

@@ -1,3 +1,4 @@
+internal import Archives
 internal import Platform
 internal import Configuration
 internal import ProgramKit
@@ -12,14 +13,20 @@ struct ClusterPlan {
   let bootstrap: ClusterBootstrap
   /// The CA that has issued their certificates, if the plan has its own.
   let authority: PrivateAuthority?
-  /// Whether the members use TLS, require tokens and encrypt their data.
+  /// Whether the members require tokens, and have only the hash of the operator's.
   let isSecure: Bool
+  /// Whether other hosts can reach the members.
+  let isOnNetwork: Bool
   /// The release of the Helm chart, if the members are its pods.
   let helm: HelmRelease?
   /// The further names in every certificate.
   private let tlsNames: [String]
 
-  init(_ arguments: ArgumentList, hosts names: [String], helm: HelmRelease? = nil) throws {
+  /// `kept` are the protections of the cluster that this one restores.
+  init(
+    _ arguments: ArgumentList, hosts names: [String], helm: HelmRelease? = nil,
+    keeping kept: NodeSecurity = []
+  ) throws {
     let isByName = arguments.has("by-name") || helm != nil
     let port = try ClusterPlan.port("port", arguments, default: 4_001)
     let apiPort = try ClusterPlan.port("api-port", arguments, default: 8_001)
@@ -36,10 +43,10 @@ struct ClusterPlan {
       throw UsageError("--listen \(wildcard) does not accept connections to \(endpoints[0].host)")
     }
     let isOnNetwork = wildcard != nil || !endpoints.allSatisfy(\.isLoopback)
-    let isSecure = try ClusterPlan.isSecure(arguments, isOnNetwork: isOnNetwork)
+    let security = try ClusterPlan.security(arguments, isOnNetwork: isOnNetwork).union(kept)
     let tlsNames = try arguments.values("tls-name").map(PrivateAuthority.host)
     let (authority, files) = try ClusterPlan.certify(
-      hosts, endpoints, tlsNames, isSecure: isSecure, arguments)
+      hosts, endpoints, tlsNames, needsTLS: security.contains(.tls), arguments)
     let settings = zip(1..., endpoints).map { index, address in
       let listen = wildcard.flatMap { NetworkAddress(host: $0, port: address.port) } ?? address
       var settings = NodeSettings(
@@ -50,11 +57,11 @@ struct ClusterPlan {
       settings.apiAdvertise = named.withPort(apiPort)
       settings.transportSeeds = hosts.map(\.seed)
       settings.apiTLS = files.isEmpty ? nil : PrivateAuthority.tlsFiles
-      if isSecure || arguments.has("encrypt") {
+      if security.contains(.encryptionAtRest) {
         settings.masterKeyFile = "../master-keys/\(settings.name).key"
       }
       settings.isInsecure = arguments.has("insecure")
-      if isSecure {
+      if security.contains(.closedAccess) {
         settings.access = .closed
         settings.operatorTokenFile = OperatorToken.hashFileName
       }
@@ -62,7 +69,8 @@ struct ClusterPlan {
     }
     self.hosts = hosts
     self.isByName = isByName
-    self.isSecure = isSecure
+    isSecure = security.contains(.closedAccess)
+    self.isOnNetwork = isOnNetwork
     self.authority = authority
     self.helm = helm
     self.tlsNames = tlsNames
@@ -122,12 +130,17 @@ struct ClusterPlan {
   }
 
   /// A plan that other hosts can reach is secure, unless the operator opts out.
-  private static func isSecure(_ arguments: ArgumentList, isOnNetwork: Bool) throws -> Bool {
-    guard arguments.has("insecure") else { return isOnNetwork || arguments.has("secure") }
+  private static func security(_ arguments: ArgumentList, isOnNetwork: Bool) throws -> NodeSecurity
+  {
+    let least: NodeSecurity = arguments.has("encrypt") ? .encryptionAtRest : []
+    guard arguments.has("insecure") else {
+      return isOnNetwork || arguments.has("secure")
+        ? [.tls, .encryptionAtRest, .closedAccess] : least
+    }
     if let other = ["secure", "helm"].first(where: arguments.has) {
       throw UsageError("--insecure cannot be used with --\(other)")
     }
-    return false
+    return least
   }
 
   private static func hosts(_ names: [String], port: UInt16, isByName: Bool) throws -> [PlannedHost]
@@ -147,11 +160,11 @@ struct ClusterPlan {
 
   /// The TLS files of each member, given or issued by a new CA; none without TLS.
   private static func certify(
-    _ hosts: [PlannedHost], _ endpoints: [NetworkAddress], _ names: [String], isSecure: Bool,
+    _ hosts: [PlannedHost], _ endpoints: [NetworkAddress], _ names: [String], needsTLS: Bool,
     _ arguments: ArgumentList
   ) throws -> (authority: PrivateAuthority?, files: [ClusterBootstrap.ExtraFiles]) {
     let userFiles = try readTLS(arguments)
-    guard isSecure, userFiles.isEmpty else {
+    guard needsTLS, userFiles.isEmpty else {
       guard names.isEmpty else {
         throw UsageError(
           "--tls-name needs the plan's own CA: omit --insecure and --certificate, and on "

@@ -40,6 +40,8 @@ enum PlanCommand {
       --certificate. From the first boot, registration requires the operator token and
       reads require a token. Nodes store only the hash of the operator token, and encrypt
       their data, each with its own key from the directory master-keys.
+      With --from, it restores all swarms of a lost cluster, as protected as they were, and
+      exits 1 if a swarm or a memory is missing.
       With --helm, the plan also has values.json for the chart in configs/helm.
       """,
     options: [
@@ -61,18 +63,24 @@ enum PlanCommand {
     ]
   ) { arguments, console in
     let helm = try HelmRelease(arguments)
-    let plan = try ClusterPlan(arguments, hosts: helm?.hosts ?? arguments.positional, helm: helm)
-    return try run(plan, from: ArchivedState(arguments), arguments, console)
+    let state = try ArchivedState(arguments)
+    let plan = try ClusterPlan(
+      arguments, hosts: helm?.hosts ?? arguments.positional, helm: helm,
+      keeping: state?.security ?? [])
+    return try run(plan, from: state, arguments, console)
   }
 
   static func run(
     _ plan: ClusterPlan, from state: ArchivedState?, _ arguments: ArgumentList, _ console: Console
   ) throws -> Int32 {
     let directory = try Files.absolute(arguments.value("dir") ?? defaultDirectory)
-    let builder = state?.initialState(security: NodeSecurity(plan.bootstrap.settings[0]), console)
+    // Nodes on loopback share one host, however many they are.
+    if plan.isOnNetwork { try state?.requireEnoughHosts(plan.hosts.count) }
+    let builder = state?.initialState(console)
     try make(plan, in: directory, archives: arguments.has("archives"), with: builder)
     if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
     console.write(try PlanInstructions(plan, directory: directory).text(console))
+    if let state { console.write(try state.instructions(in: directory)) }
     return state?.exitStatus ?? ExitStatus.success
   }
 

@@ -114,11 +114,6 @@ extension Survivors {
   var runningAt: String? {
     if let copy = copies.first(where: \.isLive) { return copy.directory }
     guard genesis.swarm == nil else { return nil }
-    // Only the initial members' addresses are at hand. One that does not identify itself is not
-    // counted.
-    return genesis.voters.filter { !$0.isDiscoveredBySeed }.map { "\($0.api)" }.first {
-      (try? APIClient(probing: $0, milliseconds: 500).get("/v1/status"))?["cluster"]?.string
-        == genesis.cluster.digest.hexadecimal
-    }
+    return copies[0].configuration.runningMember()
   }
 }

@@ -40,16 +40,19 @@ enum SwarmFileCommands {
     usage: "NAME",
     details: """
       The node in DIR becomes the first host. Agents, IDs, tokens, keys and settings survive;
-      leases do not, and the swarm gets a new genesis. With --protect it also gets back its
-      hosts, validators, peerings and messages; the command then exits 1 if any are missing,
-      and can be repeated. A signed swarm is refused if this host has finalized more than the
-      backups hold. Run this as the user that runs the node.
+      leases do not, and the swarm gets a new genesis. It also gets back its hosts, validators,
+      peerings and messages. The command refuses a cluster with too few nodes, and a node
+      without the TLS, encryption or closed access that the swarm had. It exits 1 if anything
+      is missing afterwards, and can be repeated. A signed swarm is refused if this host has
+      finalized more than the backups hold. Run this as the user that runs the node.
       """,
     options: [
       directory, .value("from", "PATH", "the swarm's backups; may be repeated"),
       BackupCommands.secret,
       .value("genesis", "FILE", "the old swarm's genesis, the only trusted input"),
-      .flag("protect", "also restore hosts, validators, peerings and messages"),
+      ArchivedState.allowIncomplete,
+      .flag("insecure", "accept a node with less protection than the swarm had"),
+      .flag("protect", "exit 1 if anything is missing, also with backups of 0.10 or earlier"),
       .value("source", "NAME", "the swarm whose backups to use (default: NAME)"),
       BackupCommands.finalOnly, BackupCommands.until,
       .flag("allow-copy", "restore beside the original, with paused webhooks"),
@@ -70,15 +73,25 @@ enum SwarmFileCommands {
     if let source = arguments.value("source"), source != set.name {
       throw WorkFailure("the backups are of \(set.name), not of \(source)")
     }
-    let count = archives.chainCount(of: set.name)
-    if trust == nil, count > 1 {
-      console.error("using the newest of \(count) swarms called \(set.name); see --genesis")
+    if trust == nil, !arguments.has("until"), set.recordsCoverage {
+      try refuseNamesakes(archives.namesakes(of: set), of: set.last.header)
     }
-    let installer = try SwarmInstaller(name, protects: arguments.has("protect"), arguments, console)
+    let installer = try SwarmInstaller(name, arguments, console)
     console.error(
       "replaying the backups of \(set.name) up to height \(set.height), from "
         + CalendarTime.text(milliseconds: set.last.createdMilliseconds))
     for note in set.selectionNotes { console.error(note) }
     return try installer.install(set, trust: trust)
+  }
+
+  /// The newest may be an empty swarm that was created after the wanted one was lost.
+  private static func refuseNamesakes(_ others: [ArchiveHeader], of newest: ArchiveHeader) throws {
+    guard !others.isEmpty else { return }
+    let choices = ([newest] + others).map {
+      "\n  --until \(CalendarTime.text(milliseconds: $0.createdMilliseconds))"
+    }
+    throw WorkFailure(
+      "\(choices.count) different swarms were called \(newest.name); select one with its --genesis, "
+        + "or by its last backup:\(choices.joined())")
   }
 }

@@ -22,7 +22,10 @@ struct SwarmInstaller {
 
   let node: NodeConfiguration
   private let name: String
-  private let protects: Bool
+  private let allowsIncomplete: Bool
+  private let allowsInsecure: Bool
+  /// Whether an incomplete restore fails even with archives of an earlier release.
+  private let isStrict: Bool
   private let isCopy: Bool
   private let allowsRollback: Bool
   private let admin: AgentID?
@@ -30,11 +33,13 @@ struct SwarmInstaller {
   private let waitMilliseconds: Int
   private let console: Console
 
-  init(_ name: String, protects: Bool, _ arguments: ArgumentList, _ console: Console) throws {
+  init(_ name: String, _ arguments: ArgumentList, _ console: Console) throws {
     self.name = name
-    self.protects = protects
     self.console = console
     isCopy = arguments.has("allow-copy")
+    allowsIncomplete = arguments.has(ArchivedState.allowIncomplete.name)
+    allowsInsecure = arguments.has("insecure")
+    isStrict = arguments.has("protect")
     allowsRollback = arguments.has("allow-rollback")
     waitMilliseconds = try arguments.milliseconds("timeout", in: 0...86_400_000) ?? 1_800_000
     node = try NodeConfiguration(loading: Files.absolute(arguments.required("dir")))
@@ -64,14 +69,14 @@ struct SwarmInstaller {
         path: archives.last.path,
         reason: "\(reason); each restore gives a swarm a new genesis, so pass that of the last one")
     }
-    let warnings = archives.securityWarnings(keeping: NodeSecurity(node), original.scope) { _ in
-      "to keep that, restore on a node that has it"
-    }
-    for warning in warnings { console.error(warning) }
+    try checkSecurity(of: archives, original)
+    if archives.recordsCoverage, !allowsIncomplete { try checkHostCount(of: original.record) }
     let check = { try checkRollback(to: archives, of: original.record.genesis, sources: sources) }
-    if let warning = try check() { console.error(warning) }
+    if let rollback = try check() { console.error(rollback) }
     // The original may have run on until it was terminated during the replay.
-    let (reply, memories) = try create(from: archives, trust: trust) { _ = try check() }
+    let (reply, memories, hasAllMemories) = try create(from: archives, trust: trust) {
+      _ = try check()
+    }
     console.line(
       reply.wasResumed
         ? "\(name) was already restored from this data; to start again, terminate it first"
@@ -79,21 +84,44 @@ struct SwarmInstaller {
     if isCopy, !original.scope.webhooks.isEmpty {
       console.error("its webhooks are paused; POST /webhooks/ID/resend resumes one")
     }
-    let missing: [String]
-    if protects {
-      missing = try (admin == nil ? grow(like: original.record) : []) + reply.missing
-    } else {
-      missing = gaps(original)
-    }
+    let missing = try (admin == nil ? grow(like: original.record) : []) + reply.missing
     for line in missing { console.error("missing: \(line)") }
-    if !protects, !missing.isEmpty {
-      console.error("repeat the command with --protect to restore that too")
-    }
-    return protects && !missing.isEmpty ? ExitStatus.failure : ExitStatus.success
+    let mustBeComplete = (archives.recordsCoverage || isStrict) && !allowsIncomplete
+    let isComplete = missing.isEmpty && hasAllMemories
+    return mustBeComplete && !isComplete ? ExitStatus.failure : ExitStatus.success
   }
 
-  /// Throws if this host's copy of a signed swarm is ahead of the archives, or returns a warning if
-  /// the operator allows that.
+  /// Throws if this node lacks a protection that the swarm's hosts had. With archives of an earlier
+  /// release, whose restores keep their exit status, it only reports that.
+  private func checkSecurity(of archives: ArchiveSet, _ original: ArchivedSwarm) throws {
+    var lacking = try archives.recordedSecurity().subtracting(NodeSecurity(node))
+    let settings = original.scope.settings
+    if settings.isOn(.registration), settings.isOn(.reads) { lacking.remove(.closedAccess) }
+    // `SwarmRestore` refuses that, whatever the options are.
+    if original.record.settings.isEncrypted { lacking.remove(.encryptionAtRest) }
+    guard !lacking.isEmpty else { return }
+    let fact = "what the hosts of \(original.record.name) had and this node lacks: \(lacking.names)"
+    guard archives.recordsCoverage, !allowsInsecure else {
+      return console.error("missing: \(fact)")
+    }
+    throw WorkFailure("a restore would drop \(fact); choose another --dir, or pass --insecure")
+  }
+
+  /// Throws if the swarm could not get as many hosts as it had.
+  private func checkHostCount(of swarm: SwarmRecord) throws {
+    // A node of the previous release does not count them; the growth then finds what is missing.
+    let reachable: Int64? = try send(["command": "status"]).field(ifPresent: "eligibleHosts")
+    guard let count = admin == nil ? reachable.map({ Int($0) }) : validators.count,
+      count < swarm.intendedHosts
+    else { return }
+    let remedy = admin == nil ? "start or add nodes" : "list more --validators"
+    throw WorkFailure(
+      "\(swarm.name) had \(swarm.intendedHosts) hosts, and would get only \(count); \(remedy), or "
+        + "pass --allow-incomplete")
+  }
+
+  /// Throws if this host's copy of a signed swarm is ahead of the archives, or describes the
+  /// rollback if the operator allows it.
   private func checkRollback(to archives: ArchiveSet, of swarm: SwarmGenesis, sources: [String])
     throws -> String?
   {
@@ -117,11 +145,11 @@ struct SwarmInstaller {
           + "same --dir, --admin and --validators, as every host must with its own copy; or pass "
           + "--allow-rollback to drop its verdicts")
     }
-    return "warning: \(fact); its later verdicts are dropped, and their receipts stay valid"
+    return "\(fact); its later verdicts are dropped, and their receipts stay valid"
   }
 
   private func create(from archives: ArchiveSet, trust: Genesis?, beforeCommit: () throws -> Void)
-    throws -> (RestoreReply, memories: Int)
+    throws -> (RestoreReply, memories: Int, hasAllMemories: Bool)
   {
     try TemporaryDirectory.withExclusive("swarm", in: "\(node.dataDirectory)/restoring") {
       staging in
@@ -129,7 +157,7 @@ struct SwarmInstaller {
         archives, trust: trust, as: name, on: validators, of: node.genesis, admin: admin,
         under: node.masterKey,
         in: staging)
-      let report = try restored.complete([(node.nodeKey, restored.data)], console)
+      let report = try restored.complete([(node.nodeKey, restored.data)], from: archives, console)
       try beforeCommit()
       if admin != nil {
         let copies = try Survivor.all(of: node, isRunning: true)
@@ -146,23 +174,10 @@ struct SwarmInstaller {
       }
       let reply = try send([
         "command": "restore", "from": .string(staging), "allowCopy": .bool(isCopy),
-        "protect": .bool(protects), "join": .bool(validators.first != node.node),
+        "protect": .bool(true), "join": .bool(validators.first != node.node),
       ])
-      return (try RestoreReply(from: reply), report.memories)
+      return (try RestoreReply(from: reply), report.memories, report.isComplete)
     }
-  }
-
-  /// Describes the protection that a plain restore leaves out.
-  private func gaps(_ original: ArchivedSwarm) -> [String] {
-    let count = original.record.intendedHosts
-    let peers = original.peers.map(\.name)
-    return (count > 1 && admin == nil ? ["\(count - 1) of \(count) hosts and validators"] : [])
-      + (peers.isEmpty || isCopy
-        ? []
-        : [
-          "the peerings with \(peers.joined(separator: ", ")), "
-            + "and \(original.messages.count) queued messages"
-        ])
   }
 
   /// Adds hosts and validators, and describes those that are missing.
@@ -181,8 +196,10 @@ struct SwarmInstaller {
       }
       if printed.insert(reason).inserted { console.error("waiting for \(reason)") }
       guard backoff.wait() else {
-        throw WorkFailure(
-          "still waiting for \(reason); see swarm health, and run the command again")
+        return [
+          "hosts or validators, still waiting for \(reason); see swarm health, and run the "
+            + "command again"
+        ]
       }
     }
   }

@@ -23,15 +23,17 @@ struct SwarmRecoverCommand {
       For main, --dir becomes a new cluster with the survivors' unsigned swarms: on the
       HOSTs as with cluster plan, or else on this host. Stop the old nodes first.
 
-      Exits 1 if a swarm, host or peering is missing afterwards.
+      The result is as protected as the original, or the command refuses. It exits 1 if a
+      swarm, host, peering or memory is missing afterwards.
       """,
     options: [
       .value("from", "DIR", "a surviving node's directory, or a local cluster's; may be repeated"),
       .value("dir", letter: "d", "DIR", "a running node; for main, the new cluster's directory"),
       .flag("apply", "found the swarm"), .value("as", "NAME", "the new name (default: NAME)"),
       .flag("allow-copy", "recover beside the original, with paused webhooks"),
-      SwarmInstaller.timeout, .value("genesis", "FILE", "refuse a swarm with another genesis"),
-      .value("nodes", "N", "for main on this host: the number of nodes (default: 4)"),
+      ArchivedState.allowIncomplete, SwarmInstaller.timeout,
+      .value("genesis", "FILE", "refuse a swarm with another genesis"),
+      .value("nodes", "N", "for main on this host: the number of nodes (default: 4 or more)"),
       .value("base-port", "P", "for main on this host: node i uses port P+i"),
     ] + SwarmInstaller.signedOptions + PlanCommand.memberOptions, positionalMax: .max,
     examples: [
@@ -79,8 +81,7 @@ struct SwarmRecoverCommand {
     if name == Genesis.swarmName {
       return try foundCluster([swarm] + others.found, missing: others.missing)
     }
-    let installer = try SwarmInstaller(
-      arguments.value("as") ?? name, protects: true, arguments, console)
+    let installer = try SwarmInstaller(arguments.value("as") ?? name, arguments, console)
     let status = try TemporaryDirectory.withExclusive("recovering", in: installer.node.directory) {
       try installer.install(
         merge(swarm, in: $0), trust: swarm.genesis, sources: swarm.copies.map(\.directory))
@@ -106,7 +107,7 @@ struct SwarmRecoverCommand {
     guard isMain || hosts.isEmpty else {
       throw UsageError("only main takes hosts; move a swarm with swarm hosts")
     }
-    let planned = PlanCommand.memberOptions.map(\.name)
+    let planned = PlanCommand.memberOptions.map(\.name).filter { $0 != "insecure" }
     let local = ["nodes", "base-port"]
     let unused: [String]
     if !isMain {
@@ -132,10 +133,12 @@ struct SwarmRecoverCommand {
         source: directory,
         reason: "this directory already holds a cluster or a node; choose another --dir")
     }
-    try checkSecurity(of: swarms[0].copies.map(\.configuration))
-    let plan = hosts.isEmpty ? nil : try ClusterPlan(arguments, hosts: hosts)
-    let count = try ArgumentList.integer(
-      arguments.value("nodes") ?? "4", "--nodes", in: 1...ClusterFile.nodesMax)
+    // Rejects wrong hosts before the merge, which may take long, and which shows whether the old
+    // nodes had TLS.
+    if !hosts.isEmpty { _ = try ClusterPlan(arguments, hosts: hosts, keeping: .tls) }
+    let count = try arguments.value("nodes").map {
+      try ArgumentList.integer($0, "--nodes", in: 1...ClusterFile.nodesMax)
+    }
     let port = try arguments.value("base-port").map {
       try ArgumentList.integer($0, "--base-port", in: 1_023...65_000)
     }
@@ -143,31 +146,23 @@ struct SwarmRecoverCommand {
       "\(Files.name(of: directory)).recovering", in: Files.parent(of: directory)
     ) { scratch in
       let (sets, missing) = try merge(swarms, missing: missing, in: scratch)
-      let state = ArchivedState(
-        main: sets[0], trust: swarms[0].genesis, isCopy: isCopy, swarms: Array(sets.dropFirst()),
-        missing: missing)
-      if let plan { return try PlanCommand.run(plan, from: state, arguments, console) }
-      _ = try LocalCluster(
-        creating: directory, count: count, basePort: port,
+      let state = try ArchivedState(
+        main: sets[0], swarms: Array(sets.dropFirst()), missing: missing, trust: swarms[0].genesis,
+        arguments)
+      guard hosts.isEmpty else {
+        let plan = try ClusterPlan(arguments, hosts: hosts, keeping: state.security)
+        return try PlanCommand.run(plan, from: state, arguments, console)
+      }
+      _ = try state.createLocalCluster(
+        in: directory, count: count, basePort: port,
         masterKeyFile: arguments.has("encrypt") ? LocalCluster.masterKeyFile : nil,
-        with: state.initialState(console), launcher: .thisProgram())
+        launcher: .thisProgram(), console)
+      console.write(try state.instructions(in: directory))
       console.line(
         "start the new cluster with: \(ThisProgram.name) cluster up --dir "
           + "\(ShellText.quoted(directory))"
       )
       return state.exitStatus
-    }
-  }
-
-  /// These settings are in `node.json`, which the new nodes do not inherit.
-  private func checkSecurity(of nodes: [NodeConfiguration]) throws {
-    guard !arguments.has("secure") else { return }
-    if nodes.contains(where: { $0.settings.access == .closed }) {
-      throw UsageError(
-        "the old cluster is closed to strangers; name its new hosts, and pass --secure")
-    }
-    if !arguments.has("encrypt"), nodes.contains(where: { $0.masterKey != nil }) {
-      throw UsageError("the old nodes are encrypted; pass --encrypt")
     }
   }
 
@@ -209,7 +204,8 @@ struct SwarmRecoverCommand {
     guard let state = swarm.control else {
       let effect =
         swarm.genesis.swarm == nil
-        ? "registration and reads will be open" : "make a new admin token with swarm token"
+        ? "restrict registration and reads again, if only settings did"
+        : "make a new admin token with swarm token"
       console.line(
         console.colored(
           "  loses: keys, webhooks, suspensions and settings, which no survivor has; \(effect)",

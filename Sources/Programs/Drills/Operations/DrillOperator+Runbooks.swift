@@ -209,7 +209,7 @@ extension DrillOperator {
     }
     try asOperator("swarm", "terminate", swarm.name, "--force")
     try context.command([
-      "swarm", "restore", swarm.name, "--protect", "--timeout", "2m", "--dir",
+      "swarm", "restore", swarm.name, "--timeout", "2m", "--dir",
       self[roster.members[0]].dir, "--from", backups.directory, "--secret", backups.secret,
     ])
   }

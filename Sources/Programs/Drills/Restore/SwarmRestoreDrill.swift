@@ -47,9 +47,6 @@ struct SwarmRestoreDrill {
     ])
     try writes.write(through: 0)
     let time = SystemClock.milliseconds - lostAt
-    for host in cluster.file.nodes.prefix(4).dropFirst() {
-      try context.command(["swarm", "hosts", name, "--dir", cluster.directory, "--add", host.id])
-    }
     try writes.verify()
     var verdict = DrillVerdict()
     verdict.add("environment", .text(name), "environment")

@@ -15,7 +15,13 @@ package import Telemetry
 /// The directory is self-contained, and can be copied or moved: its nodes are its subdirectories,
 /// and a process belongs to the cluster only if it runs in one of them.
 package struct LocalCluster: Sendable {
+  /// Writes everything but `cluster.json` for nodes with these settings, and returns its content.
+  package typealias Writer = ([NodeSettings], _ directory: String) throws -> ClusterFile
+
   package static let defaultDirectory = "swarm"
+  package static let defaultCount = 4
+  /// The display name of every local cluster.
+  package static let name = "local"
   /// The master key of an encrypted cluster, as seen from a node's directory.
   package static let masterKeyFile = "../master.key"
   /// The name of the log file in a node's directory.
@@ -56,8 +62,8 @@ package struct LocalCluster: Sendable {
   /// free ports are chosen.
   package init(
     creating directory: String, count: Int, basePort: Int? = nil, logLevel: LogLevel = .info,
-    masterKeyFile: String? = nil,
-    with state: ClusterBootstrap.StateBuilder? = nil, launcher: NodeLauncher
+    masterKeyFile: String? = nil, launcher: NodeLauncher,
+    write: Writer = { try ClusterBootstrap(cluster: LocalCluster.name, $0).write(in: $1) }
   ) throws {
     precondition((1...ClusterFile.nodesMax).contains(count), "a cluster of \(count) nodes")
     let directory = try Files.absolute(directory)
@@ -66,8 +72,8 @@ package struct LocalCluster: Sendable {
     if !files.didResume {
       let nodes = try LocalCluster.addresses(count: count, basePort: basePort)
       try files.make { staging in
-        var file = try LocalCluster.write(
-          nodes, logLevel: logLevel, masterKeyFile, in: staging, state)
+        let settings = LocalCluster.settings(of: nodes, logLevel: logLevel, masterKeyFile)
+        var file = try write(settings, staging)
         file.rebase(to: directory)
         try file.write(in: staging)
       }
@@ -75,14 +81,12 @@ package struct LocalCluster: Sendable {
     try self.init(opening: directory, launcher: launcher)
   }
 
-  /// Writes everything but `cluster.json`, whose content it returns.
-  private static func write(
-    _ nodes: [(quic: NetworkAddress, api: NetworkAddress)], logLevel: LogLevel,
-    _ masterKeyFile: String?, in staging: String,
-    _ state: ClusterBootstrap.StateBuilder?
-  ) throws -> ClusterFile {
+  private static func settings(
+    of nodes: [(quic: NetworkAddress, api: NetworkAddress)], logLevel: LogLevel,
+    _ masterKeyFile: String?
+  ) -> [NodeSettings] {
     let seeds = nodes.map { SeedAddress($0.quic) }
-    let settings = zip(1..., nodes).map { index, addresses in
+    return zip(1..., nodes).map { index, addresses in
       var settings = NodeSettings(
         name: "node-\(index)", transport: addresses.quic, api: addresses.api)
       settings.logLevel = logLevel
@@ -90,7 +94,6 @@ package struct LocalCluster: Sendable {
       settings.transportSeeds = seeds
       return settings
     }
-    return try ClusterBootstrap(cluster: "local", settings).write(in: staging, with: state)
   }
 
   /// Changes the settings of every node, before their first start.

@@ -33,7 +33,6 @@ final class RestoreJob {
 
   private unowned let fleet: SwarmFleet
   private let isCopy: Bool
-  private let protects: Bool
   /// Whether another validator has created the signed swarm, so that this one only installs it.
   private let joins: Bool
   private let completion: (Result<Outcome, any Error>) -> Void
@@ -44,13 +43,12 @@ final class RestoreJob {
   }
 
   init(
-    in fleet: SwarmFleet, isCopy: Bool, protects: Bool, joins: Bool,
+    in fleet: SwarmFleet, isCopy: Bool, joins: Bool,
     completion: @escaping (Result<Outcome, any Error>) -> Void
   ) {
     self.joins = joins
     self.fleet = fleet
     self.isCopy = isCopy
-    self.protects = protects
     self.completion = completion
   }
 
@@ -96,7 +94,7 @@ final class RestoreJob {
         propose([
           .swarm(earlier.number, .terminate(isForced: true, at: fleet.node.wallMilliseconds))
         ]) { [self] _ in create(restore) }
-      } else if protects, earlier.genesis.base == genesis.base {
+      } else if earlier.genesis.base == genesis.base {
         outcome.wasResumed = true
         link(restore.original, to: earlier)
       } else {
@@ -185,7 +183,7 @@ final class RestoreJob {
 
   /// Restores peerings and messages. A copy gets neither: its peers agreed to the original.
   private func link(_ original: ArchivedSwarm, to swarm: SwarmRecord) {
-    guard protects, !isCopy, !joins else { return finish(nil) }
+    guard !isCopy, !joins else { return finish(nil) }
     outcome.missing = original.missingPeers(in: fleet.controlState).map {
       "the peering and messages with \($0), which is gone; restore it, and run this command again"
     }

@@ -13,15 +13,19 @@ internal import SwarmBackend
 /// The growth of a restored swarm from its first host. Each call takes one step and keeps no state,
 /// so the operator's process repeats it until it is done, also after an interruption.
 extension SwarmFleet {
+  /// The reachable members whose role lets them host a swarm.
+  var hostCandidates: [NodeID] {
+    node.members.filter { ($0.role == "voter" || $0.role == "learner") && $0.isReachable }
+      .map(\.node)
+  }
+
   /// Replies with `waiting`, which is null once no step is left, and the counts of hosts and
   /// validators. Beyond the `preferred` hosts, it adds others up to `count`.
   func grow(
     _ tenant: Tenant, to count: Int, preferring preferred: [NodeID],
     reply: @escaping (String) -> Void
   ) {
-    let candidates = node.members.filter {
-      ($0.role == "voter" || $0.role == "learner") && $0.isReachable
-    }.map(\.node)
+    let candidates = hostCandidates
     reports(on: tenant.record.number, from: candidates, withHistory: false) { [self] reports in
       let swarm = tenant.record
       let validators = tenant.swarm.machine.finality?.engine.validators.members ?? []
@@ -70,7 +74,8 @@ extension SwarmFleet {
     let rank = { [swarms = controlState.swarms] (node: NodeID) in
       let isReadOnly = reports[node]?.isReadOnly ?? true
       let load = swarms.count { $0.host(node) != nil }
-      return (preferred.contains(node) ? 0 : 1, isReadOnly ? 1 : 0, load)
+      let isEncrypted = reports[node]?.hasMasterKey ?? false
+      return (preferred.contains(node) ? 0 : 1, isReadOnly ? 1 : 0, isEncrypted ? 0 : 1, load)
     }
     return candidates.filter {
       let mayHaveMasterKey = reports[$0]?.hasMasterKey ?? true
