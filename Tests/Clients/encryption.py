@@ -97,7 +97,7 @@ class Lifecycle(Case):
         self.tool("cluster down")
         self.tool("recover swarm/node-1")
         self.assert_encrypted(self.home / "swarm/node-2")
-        self.tool("cluster plan 127.0.0.1 127.0.0.2 --secure --from backups")
+        self.tool("cluster plan 127.0.0.1 127.0.0.2 --from backups")
         self.assert_encrypted(self.home / "plan/node-2", "plan/master-keys/node-2.key")
 
     def test_verify_finds_no_gap_beside_writes(self):
@@ -166,7 +166,7 @@ class Lifecycle(Case):
     def test_conversion_survives_kills_and_decides_placement(self):
         self.up("2")
         written = self.fill()
-        self.assertIn("warning: old is not encrypted", self.tool("swarm create old --environment staging --hosts 1"))
+        self.tool("swarm create old --environment staging --hosts 1")
         line = "keys init --dir swarm/node-1 --master-key swarm/master.key"
         self.assertIn("stop it first", self.tool(line, 1))
         self.tool("cluster kill 1")
@@ -187,6 +187,7 @@ class Lifecycle(Case):
         self.tool("swarm scale old --encrypted")
         self.assertIn("node-2 has none", self.tool("swarm hosts old --add 2", 1))
         self.assertIn("node-2 has none", self.tool("swarm create both --encrypted", 1))
+        self.assertIn("--no-encrypted", self.tool("swarm create plain --environment production --hosts 2", 1))
         self.tool("swarm create new --environment production --replicas 1")
         shown = json.loads(self.tool("swarm show new -o json"))
         self.assertEqual((shown["encrypted"], shown["hosts"][0]["name"]), (True, "node-1"))

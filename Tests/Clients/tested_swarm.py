@@ -33,7 +33,7 @@ def restore(program, cluster, backups, old_node):
         run(*up, *source)
     else:
         run(*up)
-        run(program, "swarm", "restore", NAME, "--dir", cluster / "node-1", *source)
+        run(program, "swarm", "restore", NAME, "--dir", cluster / "node-1", *source, "--allow-incomplete")
         shutil.copy(old_node.parent / ADMIN_TOKEN, cluster)
 
 

@@ -89,7 +89,7 @@ struct DrillBackups {
   /// starting them.
   func restore(nodes: Int, in destination: String, isEncrypted: Bool = false) throws {
     try context.command(
-      ["cluster", "plan", "--all", "--from", directory, "--secret", secret]
+      ["cluster", "plan", "--from", directory, "--secret", secret]
         + Self.planOptions(nodes: nodes, in: destination, isEncrypted: isEncrypted))
   }
 
