@@ -1,12 +1,13 @@
 """The exporter against poolers, limits and authentication, as operators configure its sinks."""
 
 import asyncio
+import select
 import subprocess
 import unittest
 
 import nats
 import psycopg
-from local_cluster import eventually
+from local_cluster import PROGRAM, eventually
 from ports import free_port
 from sinks import SINK_NAME, ExportCase, JetStream, Postgres, Process
 
@@ -106,9 +107,27 @@ class Contracts(ExportCase):
         self.assertIn("chmod", self.tool(export, 1))
         self.assertIn("exported", self.tool(export, CREDENTIALS_DIRECTORY=str(self.home)))
 
-    def test_unread_input_causes_a_warning(self):
-        self.assertIn("bytes unread", self.tool("export --exec true --cursor-file one --once"))
-        self.assertNotIn("unread", self.tool("export --exec cat --cursor-file two --once"))
+    def export_to(self, command, **streams):
+        words = PROGRAM, "export", "--exec", command, "--cursor-file", "cursor", "--once"
+        process = self.enterContext(subprocess.Popen(words, cwd=self.home, stderr=subprocess.PIPE, **streams))
+        self.addCleanup(process.kill)
+        return process
+
+    def test_the_cursor_moves_only_past_rows_that_were_taken(self):
+        self.ask()
+        for command in "true", "no-such-filter | cat", "cat >/dev/full | cat", "cat >/dev/full; echo stored":
+            exporter = self.export_to(command, stdout=subprocess.DEVNULL)
+            self.assertTrue(any(b"retrying" in line for line in exporter.stderr), command)
+            exporter.kill()
+        with open("/dev/full", "wb") as full:
+            self.assertEqual(self.export_to("cat", stdout=full).wait(), 1)
+        # The rows are in the pipe when its reader leaves.
+        exporter = self.export_to("cat", stdout=subprocess.PIPE)
+        select.select([exporter.stdout], [], [])
+        exporter.stdout.close()
+        self.assertEqual(exporter.wait(), 1)
+        self.assertFalse((self.home / "cursor").exists())
+        self.assertIn("Which city", self.tool("export --exec cat --cursor-file cursor --once"))
 
 
 if __name__ == "__main__":

@@ -28,6 +28,11 @@ package struct ByteStream: Sendable {
       }
     }
   }
+
+  /// Makes what was written to a regular file durable.
+  package func sync() throws(IOError) {
+    try volume.perform("sync", name) { () throws(Errno) in try handle.sync() }
+  }
 }
 
 extension ByteStream {

@@ -24,6 +24,20 @@ struct ExportHeartbeat: Sendable {
     }
   }
 
+  /// Throws unless retention waits for this exporter, if it has a name.
+  func requireRegistration() throws {
+    guard let name else { return }
+    var isRegistered = false
+    try withAnyNode(of: connect()) { node in
+      isRegistered = entry(in: try node.get("/v1/ledger/retention")) != nil
+    }
+    guard isRegistered else {
+      throw WorkFailure(
+        "the rows are exported, but \(name) is not registered, so retention would not wait for it;"
+          + " run this again once the swarm has finality")
+    }
+  }
+
   /// Starts a thread that reports for the lifetime of the process.
   func start() {
     _ = Computation<Void> {

@@ -48,7 +48,7 @@ struct Exporter {
     while true {
       do {
         try copy()
-        return try heartbeat.report()
+        break
       } catch is FencedError {
         if !isStandby { console.error("\(FencedError()); standing by") }
         isStandby = true
@@ -68,6 +68,8 @@ struct Exporter {
         SystemClock.pause(milliseconds: min(125 << min(failures, 8), 30_000))
       }
     }
+    try heartbeat.report()
+    try heartbeat.requireRegistration()
   }
 
   private mutating func copy() throws {

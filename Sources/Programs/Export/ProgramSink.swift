@@ -5,16 +5,19 @@ internal import Records
 internal import Configuration
 
 /// A shell command that receives each page as JSON lines. The checkpoint is a file, which advances
-/// after the command has succeeded, so delivery is at least once.
+/// after the command has read all input and succeeded, and its output has been taken, so delivery
+/// is at least once.
 struct ProgramSink: Sink {
   private struct Failure: Error, CustomStringConvertible { let description: String }
 
-  /// Runs the command `$1`, and then counts what it has left in the pipe.
+  /// Runs the command `$1`, and fails if any part of it fails or it leaves input in the pipe. The
+  /// `sh` of Debian 12 has no `pipefail`.
   private static let script = """
-    /bin/sh -c "$1" || exit
-    unread=$(wc -c)
-    [ "$unread" = 0 ] || echo "warning: the command exited with 0 but left $unread bytes unread" >&2
-    exit 0
+    bash --posix -e -o pipefail -c "$1" || exit
+    unread=$(wc -c) || exit
+    [ "$unread" -eq 0 ] && exit
+    echo "the command left $unread bytes unread; it must read all of its input" >&2
+    exit 1
     """
 
   private let command: String
@@ -63,7 +66,7 @@ struct ProgramSink: Sink {
       } catch {
         throw Failure(description: "the command \(error)")
       }
-      try console.checkWritten()
+      try console.waitUntilDelivered()
     }
     let bytes = Array("\(page.next.cursor) \(page.next.selection)\n".utf8)
     try Files.replace(path, with: bytes)

@@ -69,6 +69,16 @@ package struct Console: Sendable {
   /// Throws if results could not be written, or if the next write is certain to fail.
   package func checkWritable() throws(OutputError) { try output.checkWritable() }
 
+  /// Waits until the results so far have left a pipe or are on disk, and throws if they never will.
+  package func waitUntilDelivered() throws(OutputError) { try output.waitUntilDelivered() }
+
+  /// Asks a question to which the default answer is no; `nil` unless the user is at a terminal.
+  package func ask(_ question: String) -> Bool? {
+    guard isTerminal, isatty(STDIN_FILENO) == 1 else { return nil }
+    errorOutput(BidirectionalControls.escaped(question) + " [y/N] ")
+    return ["y", "yes"].contains(readLine()?.lowercased())
+  }
+
   /// Writes one line of results.
   package func line(_ text: String = "") { write(text + "\n") }
 

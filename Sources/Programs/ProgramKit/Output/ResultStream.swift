@@ -20,6 +20,7 @@ package struct OutputError: Error, Hashable, Sendable, CustomStringConvertible {
 package final class ResultStream: Sendable {
   private let send: @Sendable ([UInt8]) -> Int32
   private let probe: @Sendable () -> Int32
+  private let drain: @Sendable () -> Int32
   private let fault = Lock<Int32>(0)
 
   /// Wraps a sink that returns an `errno` value, or 0. `probe` returns the error that the next
@@ -27,21 +28,24 @@ package final class ResultStream: Sendable {
   package convenience init(
     send: @escaping @Sendable (String) -> Int32, probe: @escaping @Sendable () -> Int32 = { 0 }
   ) {
-    self.init(bytes: { send(String(decoding: $0, as: UTF8.self)) }, probe: probe)
+    self.init(bytes: { send(String(decoding: $0, as: UTF8.self)) }, probe: probe, drain: { 0 })
   }
 
   private init(
-    bytes send: @escaping @Sendable ([UInt8]) -> Int32, probe: @escaping @Sendable () -> Int32
+    bytes send: @escaping @Sendable ([UInt8]) -> Int32, probe: @escaping @Sendable () -> Int32,
+    drain: @escaping @Sendable () -> Int32
   ) {
     self.send = send
     self.probe = probe
+    self.drain = drain
   }
 
   /// Writes to an open descriptor.
   package static func descriptor(_ descriptor: Int32) -> ResultStream {
     ResultStream(
       bytes: { ResultStream.send($0, to: descriptor) },
-      probe: { ResultStream.probeError(at: descriptor) })
+      probe: { ResultStream.probeError(at: descriptor) },
+      drain: { ResultStream.drain(descriptor) })
   }
 
   /// Writes `text`, unless an earlier write failed.
@@ -61,6 +65,33 @@ package final class ResultStream: Sendable {
   package func checkWritable() throws(OutputError) {
     fault.withLock { if $0 == 0 { $0 = probe() } }
     try checkWritten()
+  }
+
+  /// Waits until all that was written has left a pipe or is on disk, and throws if it never will.
+  package func waitUntilDelivered() throws(OutputError) {
+    fault.withLock { if $0 == 0 { $0 = drain() } }
+    try checkWritten()
+  }
+
+  /// Syncs a file, or waits until a pipe is empty. Returns an `errno` value, or 0.
+  private static func drain(_ descriptor: Int32) -> Int32 {
+    var file = stat()
+    guard fstat(descriptor, &file) == 0 else { return errno }
+    if file.st_mode & S_IFMT == S_IFREG {
+      do { try ByteStream(descriptor, name: "output").sync() } catch { return error.code }
+    }
+    guard file.st_mode & S_IFMT == S_IFIFO else { return 0 }
+    // No event reports an empty pipe, but one reports that its last reader has gone.
+    var entry = pollfd(fd: descriptor, events: 0, revents: 0)
+    var pauseMilliseconds: Int32 = 0
+    while true {
+      let isClosed = poll(&entry, 1, pauseMilliseconds) > 0
+      var unreadCount: Int32 = 0
+      guard ioctl(descriptor, UInt(FIONREAD), &unreadCount) == 0 else { return errno }
+      if unreadCount == 0 { return 0 }
+      if isClosed { return EPIPE }
+      pauseMilliseconds = min(2 * pauseMilliseconds + 1, 100)
+    }
   }
 
   /// Writes all of `text`. Returns an `errno` value, or 0.
