@@ -170,7 +170,8 @@ class OtherFeatures(Calls):
             old.run("swarm", "create", self.swarm, "--hosts", ",".join(node["id"] for node in nodes))
             for swarm in "main", self.swarm:
                 for name, value in ("reads", "token"), ("registration", "operator"), ("retentionSeconds", 30):
-                    old.operator(swarm=swarm).call(dict, "PUT", f"/v1/settings/{name}", body={"value": value})
+                    body = {"value": value, "confirm": True}
+                    old.operator(swarm=swarm).call(dict, "PUT", f"/v1/settings/{name}", body=body)
             run("backup", "create", "swarm", "--all", "--to", "archives")
         run("cluster", "up", "4", "--dir", "new", "--from", "archives", "--all", "--encrypt", "--detach")
         run("cluster", "down", "--dir", "new")
@@ -299,7 +300,7 @@ class Programs(Case):
         self.token = operator.agents.register("sink", exporter=True, consistency="final").api_key
         rows, cursor = self.cluster.directory / "rows", self.cluster.directory / "cursor"
         self.start(PROGRAM, "export", "--exec", f"cat >> {rows}", "--cursor-file", cursor, "--name", "sink")
-        operator.call(dict, "PUT", "/v1/settings/retentionSeconds", body={"value": 8})
+        operator.call(dict, "PUT", "/v1/settings/retentionSeconds", body={"value": 8, "confirm": True})
 
         def exporters():
             return operator.call(dict, "GET", "/v1/ledger/retention")["exporters"]

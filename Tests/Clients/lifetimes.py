@@ -61,7 +61,7 @@ class LifetimeCase(ExportCase):
         self.write("PUT", "/panels/jury", {"members": [member["id"] for member in self.members]})
         for policy in "counter", "set", "siblings":
             self.write("PUT", f"/collections/{policy}", {"policy": policy})
-        self.tool(f"settings retentionScope all {self.admin}")
+        self.tool(f"settings retentionScope all --yes {self.admin}")
         self.retain(seconds)
 
     def data(self, node):

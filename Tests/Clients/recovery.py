@@ -127,7 +127,7 @@ class Survivors(RecoveryCase):
     def test_a_debate_continues_and_an_expired_question_stays_gone(self):
         self.start("3")
         agents = [self.register("main") for _ in range(2)]
-        self.tool(f"settings retentionSeconds 1 --api {self.apis[0]} --token-file swarm/operator.token")
+        self.tool(f"settings retentionSeconds 1 --yes --api {self.apis[0]} --token-file swarm/operator.token")
         paths = []
         for values in ("yes", "yes"), ("yes", "no"):
             body = {"text": "Is it so?", "rounds": 1, "closeAfterAnswers": 2, "minimumAnswers": 2}

@@ -121,7 +121,7 @@ class Removal(Case):
 
     def test_retention_spares_open_questions_and_leaves_no_work(self):
         self.tool(f"settings retentionScope all {self.admin}")
-        self.tool(f"settings retentionSeconds 3 {self.admin}")
+        self.tool(f"settings retentionSeconds 3 --yes {self.admin}")
         unanswered, debated = self.ask(), self.debate()
         lapsed = self.ask(deadline_seconds=5)
         self.answer("first", lapsed)

@@ -199,7 +199,7 @@ class Mistakes(RestoreCase):
         self.tool("backup create swarm --all --to archives")
         mistake = datetime.now(UTC).isoformat()
         for agent in agents:
-            self.call(self.admin(agent[0]), "PUT", "/settings/retentionSeconds", {"value": 3})
+            self.call(self.admin(agent[0]), "PUT", "/settings/retentionSeconds", {"value": 3, "confirm": True})
         self.create("later")
         for agent, path in zip(agents, paths, strict=True):
             eventually(lambda agent=agent, path=path: self.status(agent, path) == 410)

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pty
 import subprocess
 import time
 import unittest
@@ -256,7 +257,7 @@ class Retention(ExportCase):
         self.assertIn("exporter agent", self.tool(f"export --once --name reader {flags} reader.token", 1))
         self.assertIn("can only read", self.tool("kv put key value --token-file exporter.token", 1))
         self.tool(f"settings reads token {self.admin}")
-        self.tool(f"settings retentionScope all {self.admin}")
+        self.tool(f"settings retentionScope all --yes {self.admin}")
         self.exporter(f"--name history {flags} exporter.token")
         self.retain(1)
         self.until(lambda: [exporter["caughtUp"] for exporter in self.retention()["exporters"]] == [True])
@@ -272,10 +273,24 @@ class Retention(ExportCase):
     def test_the_setting_takes_durations_and_says_what_will_go(self):
         self.decide("abb", "a")
         command = f"settings {self.admin} retentionSeconds"
-        self.assertRegex(self.tool(f"{command} 30d"), r"(?s)2592000.*removed: 0; no exporter")
+        self.assertRegex(self.tool(f"{command} 30d"), "2592000")
         self.until(lambda: "removed: 1" in self.tool(f"{command} 1s --dry-run"))
         self.assertIn("duration", self.tool(f"{command} 12m", 64))
+        self.assertRegex(self.tool(f"{command} 3", 1), "removes 1 settled question .* no exporter .* --yes")
+
+        def answer(reply):
+            keyboard, terminal = pty.openpty()
+            with open(keyboard, "wb", 0) as keys, open(terminal, "wb") as screen:
+                keys.write(reply)
+                words = PROGRAM, *command.split(), "90"
+                done = subprocess.run(words, cwd=self.home, stdin=screen, stdout=screen, stderr=subprocess.PIPE)
+            self.assertRegex(done.stderr, rb"removes 1 settled question .*\[y/N\]")
+            return done.returncode
+
+        self.assertEqual(answer(b"\n"), 1)
         self.assertIn("2592000", self.tool(f"settings {self.admin}"))
+        self.assertEqual(answer(b"y\n"), 0)
+        self.assertRegex(self.tool(f"settings {self.admin}"), "retentionSeconds +90")
 
 
 if __name__ == "__main__":

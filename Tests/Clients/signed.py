@@ -849,7 +849,7 @@ class Raft(Case):
         questions, consultation = [self.settle(), self.settle(mode="bft")], self.consult(*["Canberra"] * 3)
         old = self.asker.outcome(questions[1]).verdict
         self.command("shared.admin", "erase", "question", questions[0], status=1)
-        self.command("shared.admin", "settings", "retentionSeconds", "1")
+        self.command("shared.admin", "settings", "retentionSeconds", "1", "--yes")
         eventually(lambda: not self.asker.questions.receipt(questions[1]).statement)
         # A closed swarm cannot fetch the panel's texts from another host.
         holders = self.asker.spaces.get(self.asker.panels.get("swarm").space).holders
@@ -961,7 +961,7 @@ class Raft(Case):
 
     def test_the_same_genesis_continues_its_chain(self):
         question, swarm = self.settle(), json.loads(self.genesis.read_bytes())["swarm"]
-        self.command("shared.admin", "settings", "retentionSeconds", "1")
+        self.command("shared.admin", "settings", "retentionSeconds", "1", "--yes")
         first = self.asker.ledger.block(1).hash
         self.cluster.run("cluster", "pause", 2)
         self.cluster.run("swarm", "terminate", "shared", "--force")

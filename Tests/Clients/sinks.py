@@ -108,7 +108,7 @@ class ExportCase(ClusterCase):
         return Process(self, [PROGRAM, "export", *flags.split()], self.home / "export.log")
 
     def retain(self, seconds):
-        self.tool(f"settings retentionSeconds {seconds} {self.admin}")
+        self.tool(f"settings retentionSeconds {seconds} --yes {self.admin}")
         self.until(lambda: self.retention()["seconds"] == seconds)
 
     def retention(self, node=0):

@@ -45,6 +45,19 @@ import Testing
     #expect(server.requests.last?.body == #"{"value":"\#(value)"}"#)
   }
 
+  @Test func `confirm a retention period that removes data only with --yes`() throws {
+    let refusal = #"{"type":"/problems/confirmation-required","detail":"removes 35; set confirm"}"#
+    let node = try ScriptedNode { request in
+      request.body.contains(#""confirm":true"#)
+        ? (200, #"{"setting":"retentionSeconds","value":3}"#) : (409, refusal)
+    }
+    let refused = node.run("settings retentionSeconds 3")
+    #expect(refused.status == 1 && node.calls.count == 1)
+    #expect(refused.errors.contains("removes 35; nothing was changed: to accept that, add --yes"))
+    let accepted = node.run("settings retentionSeconds 3 --yes")
+    #expect(accepted.status == 0 && accepted.errors == "removes 35\n", "\(accepted)")
+  }
+
   @Test func `accept recipients in several list formats, and never send a secret`() throws {
     let directory = try TestDirectory()
     let token = directory.file("operator.token")

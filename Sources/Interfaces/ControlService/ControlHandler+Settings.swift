@@ -12,7 +12,8 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "putSetting", .init(.put, "/v1/settings/{setting}", sdk: "settings.put"),
       "Changes a cluster setting.", .operator_, .command,
-      policy: .command(needing: .node, audit: .body), ControlHandler.putSetting),
+      policy: .command(needing: .node, audit: .body), problems: [.confirmationRequired],
+      ControlHandler.putSetting),
   ]
 }
 
@@ -24,13 +25,17 @@ extension ControlSetting {
 private struct SettingRequest: Request {
   /// JSON text, since its type depends on the setting.
   var value = ""
+  var isConfirmed = false
 
   static var title: String? { "SettingValue" }
   static let fields: [Field<SettingRequest>] = [
     Field(
       "value", .json(1...4_096), \.value, isRequired: true,
       "The new value: a keyword for registration, reads and keys; a list of up to 16 recipients for"
-        + " backupRecipients; otherwise an integer.")
+        + " backupRecipients; otherwise an integer."),
+    Field(
+      "confirm", .flag, \.isConfirmed, defaultValue: "false",
+      "Accepts a retentionSeconds or retentionScope that removes data within ten minutes."),
   ]
 
   /// Reads the value as a field of one kind.
@@ -124,7 +129,10 @@ extension ControlHandler {
     guard plane.access.swarmID == nil || operation.isScopable else {
       throw APIProblem(.forbidden, "\(name) is a setting of the cluster; use /v1/settings")
     }
-    return try order(operation) { _ in ChangedSetting(name: name, value: value) }
+    let check = request.isConfirmed ? .now(()) : try requireNothingDue(after: operation)
+    return try check.then { () throws(APIProblem) in
+      try order(operation) { _ in ChangedSetting(name: name, value: value) }
+    }
   }
 
   private func setting(

@@ -4,7 +4,7 @@ package import ServiceKit
 /// The handler of one request to the control plane.
 ///
 /// `ControlService` serves the state that Raft replicates: the linearizable key-value store,
-/// leases, locks, cluster membership and settings. It reads no data of a swarm.
+/// leases, locks, cluster membership and settings. It serves no data of a swarm.
 package struct ControlHandler {
   let plane: ControlPlaneState
   let context: RequestContext
@@ -28,18 +28,22 @@ package final class ControlPlaneState {
   let access: AccessControl
   /// Counts commands against the rate limits.
   let writer: LaneWriter
+  /// The ledger, where the node has one. It tells what a retention period would remove.
+  weak var finality: (any LedgerBackend)?
   /// The replicas of memories, where the node has any.
   package weak var memories: (any HandoverBackend)?
   /// The latest leadership transfers that came with an idempotency key.
   var transfers: [TransferRecord] = []
 
   package init(
-    backend: any ControlBackend, clock: any ClockBackend, access: AccessControl, writer: LaneWriter
+    backend: any ControlBackend, clock: any ClockBackend, access: AccessControl, writer: LaneWriter,
+    finality: (any LedgerBackend)?
   ) {
     self.backend = backend
     self.clock = clock
     self.access = access
     self.writer = writer
+    self.finality = finality
   }
 }
 

@@ -29,7 +29,8 @@ package final class SharedServices {
   package private(set) lazy var writer = LaneWriter(
     backend: backend, history: reader, finality: finality)
   package private(set) lazy var control = ControlPlaneState(
-    backend: backend.controlPlane, clock: backend, access: access, writer: writer)
+    backend: backend.controlPlane, clock: backend, access: access, writer: writer,
+    finality: finality)
   package weak var memories: (any MemoryBackend)? { didSet { control.memories = memories } }
   package weak var directory: (any SwarmDirectory)?
   /// The swarm's usage and limits, if it has limits.

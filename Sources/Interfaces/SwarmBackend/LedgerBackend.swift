@@ -52,8 +52,28 @@ package protocol LedgerBackend: ReceiptBackend {
   func changes(
     _ query: any ChangeQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void)
 
+  /// Finds what retention would remove if it kept nothing up to a time; `nil` if this node's ledger
+  /// may be incomplete.
+  func history(
+    upToMilliseconds cutoff: UInt64,
+    completion: @escaping (Result<OldHistory?, ReadFault>) -> Void)
+
   /// Asks the connected hosts when and from whom they received a bundle.
   func hops(of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void)
+}
+
+/// The part of a ledger that is older than some time.
+package struct OldHistory: Hashable, Sendable {
+  /// The questions that were settled, and got any ground truth, by then.
+  package var questionCount = 0
+  /// Whether the count has covered all questions, and so is more than a lower bound.
+  package var isCountExact = true
+  /// Whether the chain, or one that it was restored from, may have begun by then.
+  package var hasBlocks = false
+  /// The names of the exporters that retention waits for.
+  package var exporters: [String] = []
+
+  package init() {}
 }
 
 /// A node's view of its chain.

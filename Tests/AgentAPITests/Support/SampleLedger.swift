@@ -36,6 +36,8 @@ final class SampleLedger: LedgerBackend {
   var rows: [Row] = []
   /// Whether all rows of the node's ledger are served.
   var servesAllRows = false
+  /// The times at which its questions were settled; `nil` while it cannot tell.
+  var settledMilliseconds: [UInt64]? = []
   private(set) var proofKeys: [(table: UInt16, key: [ColumnValue])] = []
   private(set) var blocks: [FinalBlock] = []
 
@@ -239,6 +241,16 @@ final class SampleLedger: LedgerBackend {
     finalRows(query.lookups(for: page)) { [page] in
       completion($0.map { found in must { try query.render(page, found.rows) { $0 } } })
     }
+  }
+
+  func history(
+    upToMilliseconds cutoff: UInt64,
+    completion: @escaping (Result<OldHistory?, ReadFault>) -> Void
+  ) {
+    var history = OldHistory()
+    history.questionCount = settledMilliseconds?.count { $0 <= cutoff } ?? 0
+    history.hasBlocks = blocks[0].block.header.timestamp <= cutoff
+    complete(settledMilliseconds == nil ? nil : history, completion)
   }
 
   func hops(of bundle: LanePosition, completion: @escaping (Result<[Hop], ReadFault>) -> Void) {

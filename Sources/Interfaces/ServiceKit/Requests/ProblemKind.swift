@@ -56,6 +56,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
   case signatureRequired = "signature-required"
   case wrongNode = "wrong-node"
   case swarmFull = "swarm-full"
+  case confirmationRequired = "confirmation-required"
 
   /// The relative URI that names the kind (RFC 9457 section 3.1.1).
   package var type: String { "/problems/" + rawValue }
@@ -78,7 +79,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .votersMissing, .swarmExists, .swarmTerminating, .noHosts, .hostsSwarms, .claimLost,
       .messageState:
       409
-    case .notFinal, .refusedFinally, .otherChain, .changeRefused: 409
+    case .notFinal, .refusedFinally, .otherChain, .changeRefused, .confirmationRequired: 409
     case .cursorExpired, .questionExpired, .erased: 410
     case .payloadTooLarge: 413
     case .unsupportedMediaType: 415
@@ -118,6 +119,7 @@ package enum ProblemKind: String, CaseIterable, Sendable {
     case .votersMissing: "Too many of the remaining voters are unreachable"
     case .notLeader: "This node is not the Raft leader"
     case .otherChain: "The cursor belongs to another chain"
+    case .confirmationRequired: "The change would remove data at once"
     case .cursorExpired, .questionExpired: "Retention has removed the data"
     case .erased: "The operator has erased the data"
     case .notFinal, .notSettled: "Not finalized yet"

@@ -11,9 +11,10 @@ enum SettingsCommand {
     details: """
       A change applies to all nodes immediately. writesPerMinute is the rate limit per
       agent; a good track record raises it up to tenfold, and 0 disables it.
-      retentionSeconds removes settled questions after that long, such as 30d or 12h,
-      and says what will go; 0 keeps them forever. With retentionScope all, it also
-      removes idempotency records, consultations, deleted memories and old blocks.
+      retentionSeconds removes settled questions after that long, such as 30d or 12h;
+      0 keeps them forever. With retentionScope all, it also removes idempotency records,
+      consultations, deleted memories and old blocks. A change that removes data at once
+      needs confirmation.
       backupRecipients lists who can decrypt backups and the memories in them (see backup
       key); none clears the list. registration is open or operator, reads is open or
       token, and keys is shared or owned. Pass the operator token with --token-file; it
@@ -24,6 +25,7 @@ enum SettingsCommand {
     options: [
       APIOptions.api, APIOptions.tokenFile, APIOptions.caFile, .output,
       .flag("dry-run", "only say what a new retention setting would remove"),
+      .flag("yes", "change retention even if that removes data at once"),
     ],
     positionalMax: .max,
     examples: [
@@ -37,23 +39,17 @@ enum SettingsCommand {
         "encrypt backups and include memories"),
     ]
   ) { arguments, console in
-    if arguments.positional.count == 2, RetentionPreview.settings.contains(arguments.positional[0])
-    {
-      let name = arguments.positional[0]
+    if arguments.has("dry-run") {
+      guard arguments.positional.count == 2, let name = arguments.positional.first,
+        RetentionPreview.settings.contains(name)
+      else { throw UsageError("--dry-run applies to retentionSeconds and retentionScope") }
       let change = JSONMember(key: name, value: try scalar(arguments.positional[1], of: name))
-      let client = try APIOptions.authorized(arguments)
-      if arguments.has("dry-run") {
-        console.line(try RetentionPreview.text(after: change, client))
-        return ExitStatus.success
-      }
-      // The setting must be changeable without finality too.
-      if let text = try? RetentionPreview.text(after: change, client) { console.error(text) }
-    } else if arguments.has("dry-run") {
-      throw UsageError("--dry-run applies to retentionSeconds and retentionScope")
+      console.line(try RetentionPreview.text(after: change, APIOptions.authorized(arguments)))
+      return ExitStatus.success
     }
     let reply =
       arguments.positional.isEmpty
-      ? try APIOptions.authorized(arguments).get("/v1/settings") : try change(arguments)
+      ? try APIOptions.authorized(arguments).get("/v1/settings") : try change(arguments, console)
     if arguments.wantsJSON {
       console.write(reply)
       return ExitStatus.success
@@ -78,7 +74,7 @@ enum SettingsCommand {
     return ExitStatus.success
   }
 
-  private static func change(_ arguments: ArgumentList) throws -> JSONValue {
+  private static func change(_ arguments: ArgumentList, _ console: Console) throws -> JSONValue {
     let name = try arguments.argument(0, "the setting NAME")
     let first = try arguments.argument(1, "the new VALUE")
     let value: JSONValue
@@ -94,8 +90,26 @@ enum SettingsCommand {
     guard !name.isEmpty, name.allSatisfy({ $0.isASCII && $0.isLetter }) else {
       throw UsageError("unknown setting '\(name)'")
     }
-    return try APIOptions.authorized(arguments).send(
-      "PUT", "/v1/settings/\(name)", ["value": value], key: APIClient.freshKey())
+    let client = try APIOptions.authorized(arguments)
+    let path = "/v1/settings/\(name)"
+    do {
+      return try client.send("PUT", path, ["value": value], key: APIClient.freshKey())
+    } catch let refusal as APIRefusal where refusal.kind == "confirmation-required" {
+      // The rest of the detail is advice for callers of the API.
+      try confirm(String(refusal.detail.prefix { $0 != ";" }), arguments, console)
+      return try client.send(
+        "PUT", path, ["value": value, "confirm": .bool(true)], key: APIClient.freshKey())
+    }
+  }
+
+  /// Throws unless the user accepts a loss, with `--yes` or at a terminal.
+  private static func confirm(_ loss: String, _ arguments: ArgumentList, _ console: Console) throws
+  {
+    if arguments.has("yes") { return console.error(loss) }
+    guard let isAccepted = console.ask("\(loss). This cannot be undone. Continue?") else {
+      throw WorkFailure("\(loss); nothing was changed: to accept that, add --yes")
+    }
+    guard isAccepted else { throw WorkFailure("nothing was changed") }
   }
 
   /// Parses one of the setting's enumerated values, or a number.

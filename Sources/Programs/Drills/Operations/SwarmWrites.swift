@@ -88,7 +88,8 @@ struct SwarmWrites: Sendable {
     ]
     for case (let name, let value?) in settings {
       _ = try swarm.admin().send(
-        "PUT", "/v1/settings/retention\(name)", ["value": value], key: APIClient.freshKey())
+        "PUT", "/v1/settings/retention\(name)", ["value": value, "confirm": .bool(true)],
+        key: APIClient.freshKey())
     }
   }
 

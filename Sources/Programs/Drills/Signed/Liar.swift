@@ -198,7 +198,9 @@ struct Liar {
   /// Expires everything, evicts a host, terminates the swarm, and orders its genesis again. The
   /// tokens stand for Raft, in which any member can commit any command.
   func control(evicting victim: String, operatorToken: String) throws -> Int {
-    try swarm.send("PUT", "/v1/settings/retentionSeconds", ["value": .number(1)], as: swarm.admin)
+    try swarm.send(
+      "PUT", "/v1/settings/retentionSeconds", ["value": .number(1), "confirm": .bool(true)],
+      as: swarm.admin)
     SystemClock.pause(milliseconds: 3_000)
     let genesis = swarm.admin.genesis
     let plan: JSONValue = [

@@ -182,6 +182,18 @@ extension SwarmHost: LedgerBackend {
       }, end: end)
   }
 
+  package func history(
+    upToMilliseconds cutoff: UInt64,
+    completion: @escaping (Result<OldHistory?, ReadFault>) -> Void
+  ) {
+    guard retention.isFollowingFinality else { return later { completion(.success(nil)) } }
+    let state = retention.finalState
+    let head = ledgerHead
+    readFlushed(completion) { ledger, _ in
+      try ledger.read { try $0.history(upToMilliseconds: cutoff, of: head, by: state) }
+    }
+  }
+
   package func changes(
     _ query: any ChangeQuery, completion: @escaping (Result<FeedPage, ReadFault>) -> Void
   ) {

@@ -3,6 +3,7 @@ internal import LedgerStorage
 internal import Operations
 internal import Primitives
 internal import Records
+internal import SwarmBackend
 internal import SwarmQueries
 internal import SwarmState
 
@@ -32,6 +33,8 @@ extension LedgerReads {
   /// The size of a scan's first read. It is small because most scans find nothing due.
   private static let probeRows = 8
   private static let purgePageRows = 1_024
+  /// The limit on the pages of questions that a request counts.
+  private static let countedPagesMax = 16
 
   /// Scans a page of questions in order of last change, up to the first that is not yet due.
   func dueQuestions(
@@ -58,6 +61,26 @@ extension LedgerReads {
       }
     }
     return due
+  }
+
+  /// Counts the questions that last changed up to a time, and dates the start of the chain.
+  func history(upToMilliseconds cutoff: UInt64, of head: LedgerHead, by state: Retention)
+    throws(LedgerError) -> OldHistory
+  {
+    var history = OldHistory()
+    history.exporters = state.exporters.entries.map(\.key)
+    let first = try blocks(from: 1, count: 1).first { $0.block.header.height == 1 }
+    let isStartUnknown = head.base != nil || (first == nil && head.executedHeight > 0)
+    history.hasBlocks = isStartUnknown || first.map { $0.block.header.timestamp <= cutoff } ?? false
+    var cursor = ChangeCursor(on: head.chain)
+    for _ in 0..<Self.countedPagesMax {
+      let page = try dueQuestions(after: cursor, by: state) { $0.milliseconds <= cutoff }
+      history.questionCount += page.questions.count
+      if page.next == cursor { return history }
+      cursor = page.next
+    }
+    history.isCountExact = false
+    return history
   }
 
   /// Scans a page of rows in order of last change, up to the first that is not yet due.

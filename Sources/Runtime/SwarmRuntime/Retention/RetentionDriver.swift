@@ -120,7 +120,8 @@ final class RetentionDriver {
 
   private var validators: ValidatorSet? { swarm.withMachine { $0.finality?.engine.validators } }
 
-  private var isFollowingFinality: Bool {
+  /// Whether this node has caught up with a chain that is finalizing blocks.
+  var isFollowingFinality: Bool {
     swarm.node.catchUp.isCaughtUp && swarm.finalityBlocker == nil
   }
 
