@@ -40,13 +40,10 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
   }
 
   @Test(arguments: [
-    ("agent close aaaa", 1, "is ambiguous; it matches \(first), \(second)"),
-    ("agent suspend bbbb", 1, "no agent id starts with 'bbbb'"),
-    ("agent close aa", 1, "not a valid question id"),
+    ("agent show aaaa", 1, "is ambiguous; it matches \(first), \(second)"),
+    ("agent vote aaaa1 bbbb", 1, "no agent id starts with 'bbbb'"),
     ("agent show zz", 1, "not a valid question id"), ("explain zz", 64, "not a valid question id"),
-    ("agent suspend zz", 64, "not a valid agent id"),
-    ("agent vote aaaa1 zz", 1, "not a valid agent id"),
-    ("memory forget aaaa1 aaaa", 1, "is ambiguous"), ("memory forget", 64, "either ids or"),
+    ("agent vote aaaa1 zz", 1, "not a valid agent id"), ("memory forget", 64, "either ids or"),
     ("memory forget --tag a --tag b", 64, "cannot be repeated"),
   ])
   func `change nothing unless they are unique`(line: String, status: Int, message: String) {
@@ -55,11 +52,30 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     #expect(node.calls.allSatisfy { $0.hasPrefix("GET") })
   }
 
+  @Test(arguments: [
+    "memory forget \(first) aaaa2222", "agent close aaaa1111", "agent resolve aaaa1111 yes",
+    "agent resolve \(first) yes --correct-agent aaaa2222", "agent suspend aaaa2222",
+    "agent reinstate aaaa2222", "agent revoke aaaa2222", "agent replace-key aaaa2222",
+    "erase agent aaaa2222", "erase question aaaa1111", "agent suspend zz",
+  ])
+  func `must be whole for a command that is hard to undo`(line: String) {
+    let result = node.run(line)
+    #expect(result.status == 64 && result.errors.contains("is not a whole"), "\(result)")
+    #expect(node.calls.isEmpty)
+  }
+
+  @Test(arguments: ["memory forget --tag a --swarm=", "kv delete a --dir=", "kv delete a --api="])
+  func `of a target must not be empty`(line: String) {
+    let result = node.run(line)
+    #expect(result.status == 64 && result.errors.contains("is empty"), "\(result)")
+    #expect(node.calls.isEmpty)
+  }
+
   @Test func `resolve to listed memories`() {
     let listed = node.run("memory list --tag a&b --limit 1")
     #expect(listed.output.contains(first) && !listed.output.contains(second))
     #expect(node.calls == ["GET /v1/memories?space=own&tag=a%26b&limit=100"])
-    #expect(node.run("memory forget aaaa2").output == "forgotten  1\n")
+    #expect(node.run("memory forget \(second)").output == "forgotten  1\n")
     #expect(node.calls.last == "DELETE /v1/memories/\(second)")
     #expect(node.run("memory forget --tag ops").output == "forgotten  3\n")
     #expect(node.server.requests.last?.body == #"{"space":"own","tags":["ops"]}"#)
@@ -79,7 +95,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     }
   }
 
-  @Test(arguments: ["node-2", "2", "ffff"])
+  @Test(arguments: ["node-2", "2", "ffff0000bb"])
   func `are listed and select a member`(text: String) throws {
     let node = try Self.makeNode(validators: Responses.validators())
     let lines = node.run("member list").output.split(separator: "\n").map { $0.prefix(33) }
@@ -87,7 +103,7 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
       lines.dropFirst() == [
         "node-2   ffff0000  leader   alive", "node-10  2bcd0000  learner  down ",
       ])
-    #expect(node.run("member remove 2b").status == 64)
+    #expect(node.run("member remove ffff0000").status == 64)
     #expect(node.run("member remove \(text)").output == "removed node-2 (ffff0000bb)\n")
     #expect(node.calls.filter { $0.hasPrefix("DELETE") } == ["DELETE /v1/members/ffff0000bb"])
   }

@@ -13,8 +13,6 @@ extension AgentCommands {
     revoke,
   ]
 
-  private static let exampleAgent = "a41b77c2"
-
   private static let replaceKey = Subcommand(
     "agent replace-key", group: .agent, summary: "Replace the API key of an agent", usage: "[ID]",
     details: """
@@ -29,13 +27,11 @@ extension AgentCommands {
     examples: [
       Subcommand.Example("agent replace-key --token-file first.token", "an agent's own key"),
       Subcommand.Example(
-        "agent replace-key \(exampleAgent) --token-file swarm/operator.token --save new.token",
+        "agent replace-key $ID --token-file swarm/operator.token --save new.token",
         "for an agent that has lost its key"),
     ]
   ) { arguments, console in
-    let agent = try arguments.positional.first.map(checkedAgent).map {
-      try APIOptions.authorized(arguments).agentID($0)
-    }
+    let agent = try arguments.positional.first.map(wholeAgentID)
     let replacement = try KeyReplacer(agent: agent, arguments)
     let reply = try replacement.run(console)
     return print(reply, ["id"], arguments, console, extra: [("token", "in \(replacement.target)")])
@@ -46,11 +42,10 @@ extension AgentCommands {
     usage: "ID",
     details: "Requires the admin's key file. The agent leaves the electorate.", options: common,
     positionalMax: 1,
-    examples: [.init("agent revoke \(exampleAgent) --signing-key admin.key", "it cannot be undone")]
+    examples: [.init("agent revoke $ID --signing-key admin.key", "it cannot be undone")]
   ) { arguments, console in
-    let text = try checkedAgent(arguments.argument(0, "ID"))
+    let agent = try wholeAgentID(arguments.argument(0, "ID"))
     let client = try APIOptions.authorized(arguments)
-    let agent = try client.agentID(text)
     console.write(
       arguments, try client.post("/v1/agents/\(agent)/revoke", [:]), "agent \(agent) is revoked\n")
     return ExitStatus.success
@@ -63,12 +58,11 @@ extension AgentCommands {
       "agent \(name)", group: .agent, summary: summary, usage: "ID",
       details: "Requires the operator token.", options: common, positionalMax: 1,
       examples: [
-        Subcommand.Example("agent \(name) \(exampleAgent) --token-file swarm/operator.token", note)
+        Subcommand.Example("agent \(name) $ID --token-file swarm/operator.token", note)
       ]
     ) { arguments, console in
-      let text = try checkedAgent(try arguments.argument(0, "ID"))
+      let agent = try wholeAgentID(arguments.argument(0, "ID"))
       let client = try APIOptions.authorized(arguments)
-      let agent = try client.agentID(text)
       let reply = try client.send(
         "PUT", "/v1/agents/\(agent)/suspension", ["suspended": .bool(isSuspended)],
         key: APIClient.freshKey())
@@ -81,11 +75,11 @@ extension AgentCommands {
     }
   }
 
-  /// Rejects a non-hexadecimal id as a usage error, before a token is needed.
-  private static func checkedAgent(_ text: String) throws -> String {
-    guard !text.isEmpty, text.allSatisfy({ $0.isASCII && ($0.isHexDigit || $0 == "-") }) else {
-      throw UsageError("'\(text)' is not a valid agent id: see agent list agents")
-    }
-    return text
+  static func wholeAgentID(_ text: String) throws -> String {
+    try IDPrefix.whole(text, of: "agent", see: "agent list agents")
+  }
+
+  static func wholeQuestionID(_ text: String) throws -> String {
+    try IDPrefix.whole(text, of: "question", see: "agent list questions")
   }
 }

@@ -240,13 +240,12 @@ enum AgentCommands {
     ], positionalMax: 1,
     examples: [
       Subcommand.Example(
-        "agent close 5d1c9e07 --token-file first.token",
+        "agent close $QUESTION --token-file first.token",
         "enough have answered")
     ]
   ) { arguments, console in
-    let text = try arguments.argument(0, "QUESTION")
+    let question = try wholeQuestionID(arguments.argument(0, "QUESTION"))
     let client = try APIOptions.authorized(arguments)
-    let question = try client.questionID(text)
     let receipt = try client.post(path("/v1/questions/\(question)/close", arguments), [:])
     return print(receipt, ["question", "phase", "settled"], arguments, console)
   }
@@ -261,13 +260,13 @@ enum AgentCommands {
     ], positionalMax: 2,
     examples: [
       Subcommand.Example(
-        "agent resolve 5d1c9e07 lead --token-file judge.token",
+        "agent resolve $QUESTION lead --token-file judge.token",
         "the right answer"),
       Subcommand.Example(
-        "agent resolve 5d1c9e07 feathers --replaces lead --token-file judge.token", "a correction"),
+        "agent resolve $QUESTION feathers --replaces lead --token-file judge.token", "a correction"),
     ]
   ) { arguments, console in
-    let text = try arguments.argument(0, "QUESTION")
+    let question = try wholeQuestionID(arguments.argument(0, "QUESTION"))
     var body = [
       JSONMember(key: "value", value: .string(try arguments.argument(1, "VALUE")))
     ]
@@ -277,8 +276,7 @@ enum AgentCommands {
     let aliases = arguments.values("alias")
     if !aliases.isEmpty { body.append(JSONMember(key: "aliases", value: .strings(aliases))) }
     let client = try APIOptions.authorized(arguments)
-    let question = try client.questionID(text)
-    let agents = try arguments.values("correct-agent").map(client.agentID)
+    let agents = try arguments.values("correct-agent").map(wholeAgentID)
     if !agents.isEmpty { body.append(JSONMember(key: "correctAgents", value: .strings(agents))) }
     let receipt = try client.post(
       path("/v1/questions/\(question)/resolve", arguments), .object(body))

@@ -103,7 +103,7 @@ enum ValidatorCommands {
   ) throws -> [String] {
     try arguments.values(option).map { text in
       if Digest(hexadecimal: text) != nil { return text }
-      return try NodeNames(AdminRequests.status(of: directory).members).id(of: text)
+      return try NodeNames(AdminRequests.status(of: directory).members).exactID(of: text)
     }
   }
 }

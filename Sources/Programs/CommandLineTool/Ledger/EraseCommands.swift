@@ -1,7 +1,5 @@
 internal import JSONText
-internal import Primitives
 internal import ProgramKit
-internal import Records
 
 /// The commands with which the operator erases data.
 enum EraseCommands {
@@ -17,7 +15,7 @@ enum EraseCommands {
       """,
     options: AgentCommands.common, positionalMax: 1, examples: [example("question")]
   ) { arguments, console in
-    let id = try id(arguments)
+    let id = try AgentCommands.wholeQuestionID(arguments.argument(0, "ID"))
     let reply = try APIOptions.authorized(arguments).send(
       "DELETE", "/v1/questions/\(id)", key: APIClient.freshKey())
     if arguments.wantsJSON {
@@ -39,7 +37,8 @@ enum EraseCommands {
       """,
     options: AgentCommands.common, positionalMax: 1, examples: [example("agent")]
   ) { arguments, console in
-    let (id, client) = try (id(arguments), APIOptions.authorized(arguments))
+    let id = try AgentCommands.wholeAgentID(arguments.argument(0, "ID"))
+    let client = try APIOptions.authorized(arguments)
     var (replies, query): ([JSONValue], String?) = ([], "")
     while let after = query {
       replies.append(
@@ -52,7 +51,7 @@ enum EraseCommands {
         JSONMember(key: $0, value: .integer(sum($0)))
       }
       let report = (replies.last?.object ?? []).filter { reportFields.contains($0.key) }
-      console.write(.object([JSONMember(key: "id", value: .string("\(id)"))] + counts + report))
+      console.write(.object([JSONMember(key: "id", value: .string(id))] + counts + report))
     } else {
       console.line("erased agent \(id); memories: \(sum("memories")), texts: \(sum("texts"))")
       console.line(try outlook(replies.last ?? [:]))
@@ -78,14 +77,5 @@ enum EraseCommands {
 
   private static func example(_ kind: String) -> Subcommand.Example {
     Subcommand.Example("erase \(kind) $ID --token-file swarm/operator.token", "it cannot be undone")
-  }
-
-  /// A prefix will not do, since a typing error could not be undone.
-  private static func id(_ arguments: ArgumentList) throws -> QuestionID {
-    let text = try arguments.argument(0, "ID")
-    guard let id = QuestionID(text: text) else {
-      throw UsageError("'\(text)' is not a complete id")
-    }
-    return id
   }
 }

@@ -187,7 +187,6 @@ enum MemberChangeCommands {
     let changes = try session.changes()
     let rows = changes.map {
       $0.json.merging([
-        "id": .string(String($0.id.prefix(8))),
         "node": .string($0.name.isEmpty ? session.name($0.node) : $0.name),
         "leaver": .string(session.name($0.leaver)),
       ])
@@ -222,8 +221,7 @@ enum MemberChangeCommands {
         session.name(change.node), session.name(change.leaver),
       ]
       let matchesLabel = !text.isEmpty && labels.contains(text)
-      let matchesID = text.count >= 4 && change.id.hasPrefix(text)
-      return matchesLabel || matchesID
+      return matchesLabel || change.id == text
     }
     let groups = [
       named.filter { $0.isInProgress && $0.count != nil && $0.name == text },

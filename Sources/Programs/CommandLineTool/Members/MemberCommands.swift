@@ -64,7 +64,7 @@ enum MemberCommands {
   private static let remove = Subcommand(
     "member remove", group: .node, summary: "Remove a node from the cluster", usage: "NODE",
     details: """
-      NODE is a name, an id or a unique prefix of an id. Requires the operator token.
+      NODE is a name or a whole id. Requires the operator token.
       A BFT validator is refused: remove it from the validators first. A live node first
       hands its memories over to other replicas: keep it running until this command
       succeeds, and run the command again if it times out.
@@ -84,7 +84,7 @@ enum MemberCommands {
       isFullID
       ? NodeNames(local: target.localNodes)
       : try NodeNames(querying: client, local: target.localNodes)
-    let id = isFullID ? text.lowercased() : try names.id(of: text)
+    let id = isFullID ? text.lowercased() : try names.exactID(of: text)
     if !arguments.has("force"), try isValidator(id, client) {
       throw WorkFailure(
         "\(ScreenText.sanitized(names[id])) is a BFT validator, so removing it may halt finality:"

@@ -77,7 +77,7 @@ struct OperatorSession {
   }
 
   func member(_ text: String) throws -> MemberView {
-    let id = try names.id(of: text)
+    let id = try names.exactID(of: text)
     guard let member = members.first(where: { $0.id == id }) else {
       throw WorkFailure("\(text) is not a member")
     }

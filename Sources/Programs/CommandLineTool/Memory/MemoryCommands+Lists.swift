@@ -52,13 +52,13 @@ extension MemoryCommands {
     "memory forget", group: .memory, summary: "Erase memories by id or by filter", usage: "[ID…]",
     details: """
       Erases the memories and their earlier versions on every replica. This cannot be
-      undone. An ID may be a prefix that is unique in --space. Without ids, erases every
+      undone. Each ID must be whole, as memory list shows it. Without ids, erases every
       memory in --space that matches all filters; at least one filter is required.
       """,
     options: AgentCommands.common + [AgentCommands.consistencyOption, space] + filters,
     positionalMax: 1_000,
     examples: [
-      Subcommand.Example("memory forget 7be0c1d4 --token-file first.token", "one memory"),
+      Subcommand.Example("memory forget $ID --token-file first.token", "one memory"),
       Subcommand.Example(
         "memory forget --session chat-42 --token-file first.token", "a conversation"),
     ]
@@ -67,12 +67,10 @@ extension MemoryCommands {
     guard filters.isEmpty != arguments.positional.isEmpty else {
       throw UsageError("pass either ids or filters (--tag, --session, --key, --kind)")
     }
-    let prefixes = try arguments.positional.map { try IDPrefix($0, of: "memory") }
+    let ids = try Set(
+      arguments.positional.map { try IDPrefix.whole($0, of: "memory", see: "memory list") })
     let space = try spaceName(arguments)
     let client = try APIOptions.authorized(arguments)
-    // Nothing is erased unless every prefix is unique.
-    let ids = try Set(
-      prefixes.map { try $0.unique(in: "memories", at: "/v1/memories?space=\(space)", client) })
     for id in ids.sorted() {
       _ = try client.send(
         "DELETE", AgentCommands.path("/v1/memories/\(id)", arguments), key: APIClient.freshKey())

@@ -102,7 +102,7 @@ enum SwarmCommands {
     let target = try ControlTarget(arguments)
     let query = arguments.has("force") ? "?force=true" : ""
     let added = try arguments.list("add").map { "/hosts/\(try target.node($0))" }
-    let removed = try arguments.list("remove").map { "/hosts/\(try target.node($0))\(query)" }
+    let removed = try arguments.list("remove").map { "/hosts/\(try target.exactNode($0))\(query)" }
     // An addition would wait for the dead hosts.
     let evictsFirst =
       try arguments.has("force") && health(of: path, client).status == .unhealthy

@@ -259,4 +259,10 @@ extension ControlTarget {
     try localNodes.first { "\($0.index)" == text }?.id
       ?? NodeNames(querying: client(), local: localNodes).id(of: text)
   }
+
+  /// Like `node`, but without prefixes.
+  func exactNode(_ text: String) throws -> String {
+    try localNodes.first { "\($0.index)" == text }?.id
+      ?? NodeNames(querying: client(), local: localNodes).exactID(of: text)
+  }
 }

@@ -13,6 +13,9 @@ package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// The arguments of one command, validated against its declared options.
 package struct ArgumentList: Sendable {
+  /// The options that say where a command acts. An unset shell variable must not redirect it.
+  private static let targetOptions: Set = ["api", "context", "dir", "swarm"]
+
   /// The positional arguments, in order.
   package private(set) var positional: [String] = []
   /// The arguments after the remainder option, or after a `--` used instead of it.
@@ -184,6 +187,9 @@ package struct ArgumentList: Sendable {
 
   /// Adds a value, as if it had been given last.
   package mutating func append(_ value: String, for option: Option) throws {
+    guard !value.isEmpty || !ArgumentList.targetOptions.contains(option.name) else {
+      throw UsageError("--\(option.name) is empty: give it a value, or omit it")
+    }
     guard option.choices.isEmpty || option.choices.contains(value) else {
       throw UsageError(
         "--\(option.name) is '\(value)': expected \(option.choices.joined(separator: " or "))")

@@ -32,6 +32,16 @@ package struct IDPrefix: Sendable {
       .map { digits.dropFirst($0).prefix($1) }.joined(separator: "-")
   }
 
+  /// Returns a whole UUID, for a command that is hard to undo: a mistyped prefix, or that of
+  /// something deleted, may match something else. `listing` is the command that shows the IDs.
+  package static func whole(_ text: String, of noun: String, see listing: String) throws -> String {
+    // Every other text gets the same advice.
+    guard let uuid = (try? IDPrefix(text, of: noun))?.uuid else {
+      throw UsageError("'\(text)' is not a whole \(noun) id: see \(listing)")
+    }
+    return uuid
+  }
+
   /// Whether an id starts with the prefix.
   package func matches(_ id: String) -> Bool { id.filter { $0 != "-" }.hasPrefix(digits) }
 

@@ -51,6 +51,29 @@ package struct NodeNames: Sendable {
 
   /// The id of a node, from its name, the `2` of `node-2`, or a unique prefix of its id.
   package func id(of text: String) throws -> String {
+    if let id = try id(named: text) { return id }
+    // Text that is not an id prefix is reported as an unknown name.
+    guard let prefix = try? IDPrefix(text, of: "node") else {
+      throw unknownNode(text, expecting: "an id")
+    }
+    return try prefix.unique(among: Array(names.keys))
+  }
+
+  /// Like `id(of:)`, but without prefixes, for a command that takes a node's roles or data away.
+  package func exactID(of text: String) throws -> String {
+    if let id = try id(named: text) { return id }
+    guard names[text.lowercased()] != nil else {
+      throw unknownNode(text, expecting: "a whole id from member list -o json")
+    }
+    return text.lowercased()
+  }
+
+  private func unknownNode(_ text: String, expecting id: String) -> UsageError {
+    let list = names.values.sorted(by: NodeNames.precedes).joined(separator: ", ")
+    return UsageError("unknown node '\(text)': expected a name (\(list)) or \(id)")
+  }
+
+  private func id(named text: String) throws -> String? {
     for name in [text, "node-\(text)"] {
       let ids = names.filter { $0.value == name }.keys.sorted()
       if ids.count == 1 { return ids[0] }
@@ -59,12 +82,7 @@ package struct NodeNames: Sendable {
           "several nodes are named \(name); use an id: \(ids.joined(separator: ", "))")
       }
     }
-    // Text that is not an id prefix is reported as an unknown name.
-    guard let prefix = try? IDPrefix(text, of: "node") else {
-      let list = names.values.sorted(by: NodeNames.precedes).joined(separator: ", ")
-      throw UsageError("unknown node '\(text)': expected a name (\(list)) or an id")
-    }
-    return try prefix.unique(among: Array(names.keys))
+    return nil
   }
 }
 
