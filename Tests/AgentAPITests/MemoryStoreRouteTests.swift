@@ -50,6 +50,12 @@ struct MemoryStoreRouteTests {
     #expect(fixture.listed() == [])
   }
 
+  @Test func `deleting a version keeps the later ones`() {
+    let ids = (0..<4).map { fixture.remember("Version \($0)", #","key":"k""#) }
+    fixture.must(.delete, "/v1/memories/\(ids[1])")
+    #expect(ids.map { fixture.send(.get, "/v1/memories/\($0)").status } == [404, 404, 200, 200])
+  }
+
   @Test func `a retried keyed write has no effect, even after a later version`() {
     let body = #"{"text":"Old","key":"k"}"#
     let first = fixture.send(.post, "/v1/memories", body, key: "once").json["id"]
@@ -75,7 +81,7 @@ struct MemoryStoreRouteTests {
     (#"{"n":{"gte":2.5}}"#, [3]), (#"{"user":{"$in":["ben","cat"]}}"#, [1, 3]),
     (#"{"user":{"$ne":"ann"},"n":{"$nin":[1]}}"#, [3]), (#"{"list":"x3"}"#, [3]),
     (#"{"deep":{"day":{"$lt":"2026-01-02"}}}"#, [0]), (#"{"deep.day":"2026-01-02"}"#, [1]),
-    (#"{"n":"2"}"#, []), (#"{"absent":null}"#, []),
+    (#"{"n":"2"}"#, []),
   ])
   func `metadata filters behave the same in recall, lists and deletion`(
     filter: String, found: [Int]
@@ -100,11 +106,26 @@ struct MemoryStoreRouteTests {
     #"{"metadata":{"a":{"$regex":"x"}}}"#, #"{"metadata":{"a":{"$in":1}}}"#, #"{"kinds":[]}"#,
     #"{"metadata":{"a":{"$gt":null}}}"#, #"{"metadata":[]}"#,
     #"{"success":true,"metadata":{}}"#, #"{"success":true,"kinds":[]}"#,
+    #"{"kinds":["fact"],"space":null}"#, #"{"kinds":["fact"],"sesion":"a"}"#,
+    #"{"kinds":["fact"],"session":" "}"#, #"{"kinds":["fact"],"tags":[]}"#,
+    #"{"kinds":["fact"],"since":""}"#, #"{"kinds":["fact"],"metadata":null}"#,
+    #"{"metadata":{"a":null}}"#, #"{"metadata":{"a":{"$ne":null}}}"#,
+    #"{"metadata":{"a":{"$ne":""}}}"#, #"{"metadata":{"a":{"$nin":[]}}}"#,
+    #"{"metadata":{"a":{"$nin":["b",null]}}}"#, #"{"metadata":{"NOT":[{"a":{"$in":[]}}]}}"#,
   ])
   func `a deletion with an empty or invalid filter is rejected`(body: String) {
     fixture.remember("Stays")
     #expect(fixture.send(.post, "/v1/memories/forget", body).status == 422)
     #expect(fixture.listed() == ["Stays"])
+  }
+
+  @Test func `an event expires only if it or its space has a lifetime`() {
+    let space = fixture.create("/v1/spaces", #"{"name":"log","lifetimeSeconds":60}"#)
+    let events = ["own", space].map {
+      fixture.create("/v1/memories", #"{"kind":"event","type":"deploy","space":"\#($0)"}"#)
+    }
+    fixture.http.node.wallMilliseconds += 31 * 86_400_000
+    #expect(events.map { fixture.send(.get, "/v1/memories/\($0)").status } == [200, 404])
   }
 
   @Test func `filters and deletions span several scans and requests`() {

@@ -5,7 +5,6 @@ import os
 import random
 import time
 import unittest
-import warnings
 from concurrent.futures import ThreadPoolExecutor
 
 import swarmoracle
@@ -234,9 +233,8 @@ class Memories(Case):
                 self.assertEqual(sorted(one.text for one in found), wanted.split())
         for metadata in {"AND": []}, {"$or": [{}]}, {"NOT": {}}, {"user": {"contains": ""}}, {"OR": [{"a": 1}] * 17}:
             self.assertRaises(SwarmOracleError, memories.forget_where, metadata=metadata)
-        with warnings.catch_warnings(action="error", category=UserWarning):
-            self.assertRaisesRegex(UserWarning, "session", memories.forget_where, session=None, tags=["t"])
-            self.assertEqual(memories.forget_where(metadata={"$or": [{"year": 1}, {"year": 2}]}).forgotten, 2)
+        self.assertRaisesRegex(SwarmOracleError, "metadata.user", memories.forget_where, metadata={"user": {"ne": None}})
+        self.assertEqual(memories.forget_where(metadata={"$or": [{"year": 1}, {"year": 2}]}).forgotten, 2)
 
 
 class Leases(Case):

@@ -1363,9 +1363,10 @@ function requestOf(name, operation, given) {
   names.forEach((argument, place) => {
     if (place < args.length || given[place] !== undefined) rest[argument] = given[place];
   });
-  if (name === "memories.forgetWhere") {
-    for (const condition of operation.body.filter((member) => member !== "space" && member in rest)) {
-      if (hasUndefined(rest[condition])) console.warn(`${name}: undefined in ${condition} is ignored, which widens the deletion`);
+  for (const condition of operation.conditions ?? []) {
+    // Leaving it out would delete or overwrite more than the caller has named.
+    if (condition in rest && lacksValue(rest[condition])) {
+      throw new TypeError(`${name}: a value is missing in the condition ${condition}; supply it, or omit the condition`);
     }
   }
   const take = (members) => {
@@ -1392,14 +1393,17 @@ function requestOf(name, operation, given) {
   return [path, { ...options, secret: operation.secret, text: operation.text, read: operation.read }];
 }
 
-function hasUndefined(value) {
-  return value === undefined || (typeof value === "object" && Object.values(value ?? {}).some(hasUndefined));
+/** Whether a value is or contains null, or something that JSON leaves out. */
+function lacksValue(value) {
+  if (value === null || ["undefined", "function", "symbol"].includes(typeof value)) return true;
+  return typeof value === "object" && Object.values(value).some(lacksValue);
 }
 
 /** A value as a part of a path; `isWhole` for several parts that are encoded already. */
 function pathPart(value, isWhole) {
   const text = String(value ?? "");
   if (text === "") throw new TypeError("an ID or name must not be empty");
+  if (text === "[object Object]" && value !== text) throw new TypeError("an ID or name must not be an object");
   if (isWhole) return encodeURI(text).replaceAll("%25", "%");
   // `fetch` takes them for steps along the path, encoded or not.
   if (text === "." || text === "..") throw new TypeError(`"${text}" cannot be sent as a name`);

@@ -122,7 +122,8 @@ public final class SwarmClient {
     _ body: some Encodable, to path: String, method: String = "POST",
     key: String = SwarmClient.freshKey(), as type: Answer.Type = Answer.self
   ) throws -> Answer {
-    try call(method, path, try JSONValue.parse(Coding.encode(body)), key: key)
+    try MissingCondition.check(body, to: path)
+    return try call(method, path, try JSONValue.parse(Coding.encode(body)), key: key)
   }
 
   /// Sends a dictionary whose values differ in type, such as `["value": 4, "content": "four"]`.
@@ -131,8 +132,7 @@ public final class SwarmClient {
     _ fields: [String: any Encodable], to path: String, method: String = "POST",
     key: String = SwarmClient.freshKey(), as type: Answer.Type = Answer.self
   ) throws -> Answer {
-    let body = try JSONValue.parse(Coding.encode(Coding.Fields(fields: fields)))
-    return try call(method, path, body, key: key)
+    try send(Coding.Fields(fields: fields), to: path, method: method, key: key)
   }
 
   /// Iterates over the rows of a paginated list until `body` returns `false`.

@@ -46,8 +46,8 @@ package struct StagedMemories: Sendable {
 
 /// The write path: a text is on disk before its memory is announced.
 extension MemoryEngine {
-  /// The default TTL of events and transcripts: 30 days.
-  private static let eventLifetimeMilliseconds: UInt64 = 30 * 86_400_000
+  /// The default TTL of panels' transcripts, which nobody has asked to remember: 30 days.
+  private static let transcriptLifetimeMilliseconds: UInt64 = 30 * 86_400_000
   /// The number of older versions retained per key.
   package static let versionsMax = 10
   /// The limit on links that one request moves to new versions.
@@ -174,7 +174,7 @@ extension MemoryEngine {
 
   private func expiry(of form: MemoryForm, _ lifetimeSeconds: UInt64, _ now: UInt64) -> UInt64 {
     if lifetimeSeconds > 0 { return now + lifetimeSeconds * 1_000 }
-    return form == .event || form == .transcript ? now + MemoryEngine.eventLifetimeMilliseconds : 0
+    return form == .transcript ? now + MemoryEngine.transcriptLifetimeMilliseconds : 0
   }
 
   private func similar(

@@ -1,5 +1,6 @@
 internal import SwarmBackend
 internal import Crypto
+internal import JSONText
 internal import Memories
 internal import MemoryCore
 internal import Operations
@@ -21,6 +22,42 @@ private struct ForgetRequest: Request {
         "The space: a space ID, own or common.")
     ]
     + Field.all(FilterRequest.fields, in: \.conditions)
+
+  /// Builds the filter, unless it has no condition or one without a value.
+  func filter() throws(APIProblem) -> MemoryFilter {
+    let filter = try conditions.filter()
+    // The filter has parsed this text already.
+    let metadata = conditions.metadata.flatMap { try? JSONValue.parse(Array($0.utf8)) }
+    let emptyField =
+      conditions.kinds == []
+      ? "kinds" : metadata.flatMap { Self.emptyField(in: $0, at: "metadata") }
+    if let emptyField {
+      throw APIProblem(
+        field: String(emptyField.prefix(100)), rule: "required",
+        "must not be null or empty in a deletion; give it a value, or omit the condition")
+    }
+    guard filter != MemoryFilter() else {
+      throw APIProblem(
+        field: "body", rule: "required",
+        "requires at least one condition; DELETE /v1/spaces/{spaceId} erases a whole space")
+    }
+    return filter
+  }
+
+  /// Returns the path of the first value that is null or empty. Under `$ne`, `$nin` or `$not`, such
+  /// a value matches nearly every memory.
+  private static func emptyField(in value: JSONValue, at path: String) -> String? {
+    switch value {
+    case .null: path
+    case .string(let text): text.isEmpty ? path : nil
+    case .array(let elements):
+      elements.isEmpty ? path : elements.compactMap { emptyField(in: $0, at: path) }.first
+    case .object(let fields):
+      fields.isEmpty
+        ? path : fields.compactMap { emptyField(in: $0.value, at: "\(path).\($0.key)") }.first
+    case .bool, .integer, .decimal: nil
+    }
+  }
 }
 
 private struct ForgottenView: DescribedObject {
@@ -113,14 +150,7 @@ extension MemoryHandler {
   fileprivate func forgetMemories(_ request: ForgetRequest) throws(APIProblem) -> Deferred<
     ForgetResponse
   > {
-    let filter = try request.conditions.filter()
-    let isEmpty = request.conditions.kinds == [] || request.conditions.metadata == "{}"
-    guard filter != MemoryFilter(), !isEmpty else {
-      throw APIProblem(
-        field: "body", rule: "required",
-        "requires at least one condition, and none may be empty; DELETE /v1/spaces/{spaceId} erases"
-          + " a whole space")
-    }
+    let filter = try request.filter()
     let name = try SpaceName.read(request.space, field: "space") ?? .own
     let agent = agent.agent
     // Salted with the agent's secret, since the conditions are private.

@@ -26,8 +26,7 @@ struct MemoryRequest: Request {
         "The space: a space ID, own or common. Defaults to own, or to common for insights."),
       Field(
         "expiresAt", .date(.up), \.expiresAt,
-        "The expiry time. Defaults to the space's lifetime; without one, events expire after 30"
-          + " days and other memories never do."),
+        "The expiry time. Defaults to the space's lifetime; without one, it never expires."),
       Field(
         "replaces", .lines(each: 36...36, count: 1...OperationLimits.replaced.upperBound),
         \.replaces, "IDs of the memories that this one supersedes. They stay in its history."),

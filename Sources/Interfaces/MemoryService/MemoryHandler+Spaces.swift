@@ -56,7 +56,7 @@ private struct SpaceRequest: Request {
     Field(
       "lifetimeSeconds", .integer(0...Int64(OperationLimits.lifetimeSeconds.upperBound)),
       \.lifetimeSeconds, defaultValue: "0",
-      "The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events."),
+      "The default lifetime of memories in seconds. 0 means unlimited."),
   ]
 
   func description(
@@ -117,7 +117,7 @@ private struct SpaceView: DescribedObject {
       $0.summary.description.label
     },
     Property(
-      "lifetimeSeconds", note: "Default memory lifetime. 0 means unlimited, or 30 days for events."
+      "lifetimeSeconds", note: "Default memory lifetime. 0 means unlimited."
     ) { $0.summary.description.lifetimeSeconds },
     Property("createdAt") { Timestamp($0.summary.createdMilliseconds) },
     Property("holders", note: "The replicas: nodes that store the space's content and keys.") {

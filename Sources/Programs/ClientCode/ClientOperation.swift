@@ -167,6 +167,15 @@ struct ClientOperation: Sendable {
 }
 
 extension ClientOperation {
-  /// Whether an omitted field of the body makes it delete more.
-  var deletesByFilter: Bool { template == "/v1/memories/forget" }
+  /// Options of a deletion that do not select what it removes.
+  private static let deletionOptions: Set = ["after", "consistency", "force", "priority"]
+
+  /// The names of the optional arguments without which the operation deletes or overwrites more, or
+  /// something else. An SDK rejects a null one, which it would otherwise omit.
+  var conditions: [String] {
+    let deletes = method == "DELETE" || template == "/v1/memories/forget"
+    return optional.map(\.name).filter {
+      deletes ? !Self.deletionOptions.contains($0) : $0 == "ifVersion"
+    }
+  }
 }

@@ -34,6 +34,7 @@ struct JavaScriptCode {
       })
     add("query", operation.query.map(\.name))
     add("body", operation.body?.map(\.name) ?? [])
+    add("conditions", operation.conditions)
     if !operation.fixedQuery.isEmpty {
       let fixed = operation.fixedQuery.map { "\($0.name): \"\($0.value)\"" }.joined(separator: ", ")
       parts.append("fixed: { \(fixed) }")

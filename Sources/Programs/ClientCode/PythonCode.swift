@@ -16,7 +16,7 @@ struct PythonCode {
 
       from ._errors import SwarmOracleError
       from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
-      from ._model import OMITTED, deletion_filter
+      from ._model import OMITTED, condition
       from ._model import Timestamp, TypedEvent, camel_case
 
 
@@ -162,10 +162,8 @@ struct PythonCode {
       line("        \(field.name.inSnakeCase): \(PythonCode.input(field.type)),")
     }
     let optional = { (field: ClientField) in
-      let isCondition =
-        operation.deletesByFilter && (operation.body ?? []).contains { $0.name == field.name }
-      return "        \(field.name.inSnakeCase): \(PythonCode.input(field.type)) | None = "
-        + (isCondition ? "OMITTED," : "None,")
+      let fallback = operation.conditions.contains(field.name) ? " = OMITTED" : " | None = None"
+      return "        \(field.name.inSnakeCase): \(PythonCode.input(field.type))\(fallback),"
     }
     let positional = operation.positional
     for field in positional { line(optional(field)) }
@@ -214,13 +212,11 @@ struct PythonCode {
       line("            (\"\(pages.rows)\", \"\(pages.parameter)\", \(pages.size)\(cursorField)),")
     }
     let fixed = operation.fixedQuery.map { "\"\($0.name)\": \"\($0.value)\"" }
-    if let query = PythonCode.fields(operation.query, fixed) {
+    if let query = PythonCode.fields(operation.query, fixed, of: operation) {
       line("            query=\(query),")
     }
     if let body = operation.body {
-      let fields = PythonCode.fields(
-        body, by: operation.deletesByFilter ? "deletion_filter" : "given")
-      line("            body=\(fields ?? "{}"),")
+      line("            body=\(PythonCode.fields(body, of: operation) ?? "{}"),")
     }
     if operation.usesIdempotencyKey { line("            key=named(idempotency_key),") }
     if operation.isRead && operation.method != "GET" { line("            read=True,") }
@@ -232,17 +228,19 @@ struct PythonCode {
   /// Returns a dictionary expression of the passed arguments; required ones are included even if
   /// `None`.
   private static func fields(
-    _ fields: [ClientField], _ fixed: [String] = [], by function: String = "given"
+    _ fields: [ClientField], _ fixed: [String] = [], of operation: ClientOperation
   ) -> String? {
     func entries(_ fields: [ClientField]) -> [String] {
       fields.map { field in
-        let value = field.name.inSnakeCase
+        let name = field.name.inSnakeCase
+        let value =
+          operation.conditions.contains(field.name) ? "condition(\"\(name)\", \(name))" : name
         return "\"\(field.name)\": \(field.type.name == nil ? value : "camel_case(\(value))")"
       }
     }
     let optional = entries(fields.filter { !$0.isRequired }).joined(separator: ", ")
     let required = entries(fields.filter(\.isRequired)) + fixed
-    if required.isEmpty { return optional.isEmpty ? nil : "\(function)({\(optional)})" }
+    if required.isEmpty { return optional.isEmpty ? nil : "given({\(optional)})" }
     let rest = optional.isEmpty ? [] : ["**given({\(optional)})"]
     return "{\((required + rest).joined(separator: ", "))}"
   }

@@ -32,6 +32,11 @@ def check_client(swarm: object) -> None:
         raise TypeError("an adapter takes a SwarmOracle, also in async code: it makes its calls in threads")
 
 
+def check_space(space: object) -> None:
+    if not space:
+        raise ValueError(f'the space is {space!r}: pass a space ID, "own" or "common"')
+
+
 def digest(value: object) -> str:
     return hashlib.sha256(json.dumps(value).encode()).hexdigest()[:32]
 
@@ -99,6 +104,7 @@ class Log:
         self, swarm: SwarmOracle, space: str, session: str, fresh: bool = False, consistency: Consistency | None = None
     ) -> None:
         check_client(swarm)
+        check_space(space)
         self._swarm, self._space, self._session, self._fresh = swarm, space, session, fresh
         self._consistency = consistency
 

@@ -6,7 +6,6 @@ import datetime
 import enum
 import inspect
 import secrets
-import warnings
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
@@ -17,7 +16,7 @@ from ._values import plain
 T = TypeVar("T")
 SECRETS = frozenset({"adminToken", "apiKey", "secret", "seed", "signingKey", "ticket", "token"})
 OMITTED: Any = object()
-"""The default of an argument for which `None` is likely a mistake."""
+"""The default of an argument for which `None` is a mistake."""
 Timestamp = str | datetime.date
 """An RFC 3339 string, a `date`, or a `datetime`; a naive one is local time."""
 
@@ -199,12 +198,11 @@ class AsyncResource:
         self._client = client
 
 
-def deletion_filter(conditions: dict[str, Any]) -> dict[str, Any]:
-    """Returns the conditions of a deletion, and warns of each that the caller has set to `None`."""
-    for name, value in conditions.items():
-        if value is None and name != "space":
-            warnings.warn(f"the condition {name} is None and is ignored, which widens the deletion", stacklevel=3)
-    return given({name: value for name, value in conditions.items() if value is not OMITTED})
+def condition(name: str, value: Any) -> Any:
+    """Returns an argument that limits a deletion or a write, for `given`. Leaving out a `None` would lift the limit."""
+    if value is None:
+        raise TypeError(f"the condition {name} is None: give it a value, or omit the argument")
+    return None if value is OMITTED else value
 
 
 def given(members: dict[str, Any]) -> dict[str, Any]:
@@ -234,6 +232,8 @@ def named(key: str | None) -> str:
 
 def part(value: str | int, whole: bool = False) -> str:
     """A value as a part of a path; `whole` for several parts that are encoded already."""
+    if value is None:
+        raise TypeError("an ID or name must not be None")
     text = quote(str(plain(value) if isinstance(value, enum.Enum) else value), safe="/%" if whole else "")
     if not text:
         raise ValueError("an ID or name must not be empty")

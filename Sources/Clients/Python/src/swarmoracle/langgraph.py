@@ -33,6 +33,7 @@ from ._adapters import (
     RECALL_LIMIT,
     Consistency,
     check_client,
+    check_space,
     digest,
     recall,
     remember,
@@ -68,6 +69,7 @@ class Store(BaseStore):
         self, swarm: SwarmOracle, *, space: str = "own", fresh: bool = False, consistency: Consistency | None = None
     ) -> None:
         check_client(swarm)
+        check_space(space)
         self._swarm, self._space, self._fresh = swarm, space, fresh
         self._consistency = consistency
 

@@ -1,0 +1,49 @@
+import ServerTestKit
+import SwarmOracleClient
+import Testing
+
+/// Tests of the conditions that `Encodable` would omit.
+struct MissingConditionTests {
+  private struct Empty: Decodable {}
+
+  private struct Filter: Encodable {
+    struct Metadata: Encodable {
+      var app = "shop"
+      var user: String?
+    }
+
+    var session: String?
+    var metadata: Metadata?
+  }
+
+  private struct Write: Encodable {
+    var value = "a"
+    var ifVersion: Int?
+    var lease: Int?
+  }
+
+  @Test func `a request is sent only if all its conditions have a value`() throws {
+    let node = try FakeServer { _ in (200, "{}") }
+    defer { node.stop() }
+    let swarm = SwarmClient(nodes: [node.url], token: "so_secret")
+    func missing(in body: some Encodable, to path: String, method: String = "POST") throws
+      -> String?
+    {
+      do {
+        _ = try swarm.send(body, to: path, method: method, as: Empty.self)
+        return nil
+      } catch let error as MissingCondition {
+        return error.name
+      }
+    }
+    let path = "/v1/memories/forget?consistency=final"
+    let ann = Filter.Metadata(user: "ann")
+    #expect(try missing(in: Filter(metadata: ann), to: path) == "session")
+    #expect(try missing(in: Filter(session: "a", metadata: .init()), to: path) == "user")
+    #expect(try missing(in: Write(), to: "/v1/kv/k", method: "PUT") == "ifVersion")
+    #expect(node.requests.isEmpty)
+    #expect(try missing(in: Filter(session: "a", metadata: ann), to: path) == nil)
+    #expect(try missing(in: Write(ifVersion: 0), to: "/v1/kv/k", method: "PUT") == nil)
+    #expect(try missing(in: Filter(), to: "/v1/memories/recall") == nil)
+  }
+}
