@@ -31,6 +31,15 @@ import Testing
     #expect(CertificateValidity(pem: Array(server.certificate.utf8.prefix(300))) == nil)
   }
 
+  @Test func `the hosts of a certificate are those that it was issued for`() throws {
+    let authority = try CertifiedKey.authority(named: "test", atSeconds: now)
+    let hosts = ["*.peers.example", "db", "192.0.2.1", "2001:db8::1"]
+    let server = try authority.issue(named: "node", hosts: hosts, atSeconds: now)
+    #expect(CertifiedKey.hosts(of: server.certificate + authority.certificate) == hosts)
+    #expect(CertifiedKey.hosts(of: authority.certificate) == [])
+    #expect(CertifiedKey.hosts(of: server.privateKey) == nil)
+  }
+
   @Test func `rejects a private key that does not match its certificate`() throws {
     let one = try CertifiedKey.authority(named: "one", atSeconds: now)
     let other = try CertifiedKey.authority(named: "other", atSeconds: now)

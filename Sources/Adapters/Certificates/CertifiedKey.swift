@@ -41,6 +41,18 @@ package struct CertifiedKey: Sendable {
     return try Self.generate(name, hosts: hosts, days: Self.serverDays, now, issuer: self)
   }
 
+  /// Returns the DNS names and IP addresses of the first certificate in a PEM text; `nil` if it is
+  /// unreadable, or has names of another kind.
+  package static func hosts(of certificate: String) -> [String]? {
+    var hosts: [String] = []
+    var host = [UInt8](repeating: 0, count: Int(CCERTIFICATES_HOST_BYTES))
+    while true {
+      let code = ccertificates_host(certificate, UInt32(hosts.count), &host)
+      guard code > 0 else { return code == 0 ? hosts : nil }
+      hosts.append(String(decoding: host.prefix { $0 != 0 }, as: UTF8.self))
+    }
+  }
+
   private static func generate(
     _ name: String, hosts: [String], days: Int, _ now: Int64, issuer: CertifiedKey?
   ) throws -> CertifiedKey {

@@ -71,7 +71,7 @@ static int describe(identity *subject, const char *name, int64_t begin, int64_t 
 }
 
 static int add_host(gnutls_x509_crt_t certificate, const char *start, size_t length) {
-  char host[256];
+  char host[CCERTIFICATES_HOST_BYTES];
   uint8_t address[16];
   if (length >= sizeof host)
     return GNUTLS_E_INVALID_REQUEST;
@@ -150,6 +150,33 @@ int ccertificates_validity(const char *pem, int64_t *begin, int64_t *end) {
     *begin = gnutls_x509_crt_get_activation_time(certificate);
     *end = gnutls_x509_crt_get_expiration_time(certificate);
   }
+  gnutls_x509_crt_deinit(certificate);
+  return result;
+}
+
+static int read_host(gnutls_x509_crt_t certificate, unsigned index, char *host) {
+  char name[CCERTIFICATES_HOST_BYTES] = {0};
+  size_t size = sizeof name;
+  int kind = gnutls_x509_crt_get_subject_alt_name(certificate, index, name, &size, NULL);
+  if (kind == GNUTLS_E_REQUESTED_DATA_NOT_AVAILABLE)
+    return 0;
+  TRY(kind);
+  if (kind == GNUTLS_SAN_DNSNAME)
+    memcpy(host, name, sizeof name);
+  else if (kind == GNUTLS_SAN_IPADDRESS && (size == 4 || size == 16))
+    inet_ntop(size == 4 ? AF_INET : AF_INET6, name, host, CCERTIFICATES_HOST_BYTES);
+  else
+    return GNUTLS_E_X509_UNKNOWN_SAN;
+  return 1;
+}
+
+int ccertificates_host(const char *pem, unsigned index, char *host) {
+  gnutls_x509_crt_t certificate;
+  gnutls_datum_t text = datum(pem);
+  TRY(gnutls_x509_crt_init(&certificate));
+  int result = gnutls_x509_crt_import(certificate, &text, GNUTLS_X509_FMT_PEM);
+  if (result >= 0)
+    result = read_host(certificate, index, host);
   gnutls_x509_crt_deinit(certificate);
   return result;
 }

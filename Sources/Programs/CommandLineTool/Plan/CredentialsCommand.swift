@@ -14,22 +14,27 @@ enum CredentialsCommand {
       plus ca.crt and operator.hash. It covers only the given HOSTs and loopback.
       To renew a certificate, copy api.crt and api.key into the node directory; the node
       reads them within 10 s, or at once after SIGHUP. An invited node needs none of this.
+      With --helm, it renews the certificate in the plan's values.json instead, for the same
+      names and any further HOST.
       If the CA's key is lost, --new-ca first creates another. ca.crt then has both CAs:
       give it to the clients before you renew the nodes' certificates.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "plan directory (default: ./plan)"),
       .value("to", "DIR", "output directory to create"),
+      .flag("helm", "renew the certificate in the Helm chart's values; takes no --to"),
       .flag("new-ca", "replace a lost ca.key; takes no HOST"), .output,
     ], positionalMax: .max,
     examples: [
       Subcommand.Example(
         "cluster credentials 192.0.2.5 node-5.example --to n5.tls", "for a fifth node"),
+      Subcommand.Example("cluster credentials --helm", "before helm upgrade"),
       Subcommand.Example("cluster credentials --new-ca", "after ca.key was lost"),
     ]
   ) { arguments, console in
     let plan = arguments.value("dir") ?? PlanCommand.defaultDirectory
     if arguments.has("new-ca") { return try replaceAuthority(in: plan, arguments, console) }
+    if arguments.has("helm") { return try renewValues(in: plan, arguments, console) }
     _ = try arguments.argument(0, "the node's HOST")
     let hosts = try arguments.positional.map(PrivateAuthority.host)
     let target = try arguments.required("to")
@@ -48,11 +53,25 @@ enum CredentialsCommand {
     return ExitStatus.success
   }
 
+  private static func renewValues(
+    in plan: String, _ arguments: ArgumentList, _ console: Console
+  ) throws -> Int32 {
+    let file = Files.resolve(HelmRelease.valuesFileName, in: plan)
+    guard !arguments.has("to") else { throw UsageError("--helm takes no --to: it writes \(file)") }
+    let hosts = try HelmRelease.renewCertificate(
+      in: plan, adding: arguments.positional.map(PrivateAuthority.host))
+    console.write(
+      arguments, ["file": .string(file), "hosts": .strings(hosts)],
+      "\(file) has a new certificate for \(hosts.joined(separator: ", "))\n"
+        + "The pods get it with the next helm upgrade.\n")
+    return ExitStatus.success
+  }
+
   private static func replaceAuthority(
     in plan: String, _ arguments: ArgumentList, _ console: Console
   ) throws -> Int32 {
-    guard arguments.positional.isEmpty, !arguments.has("to") else {
-      throw UsageError("--new-ca takes no HOST and no --to; issue the certificates afterwards")
+    guard arguments.positional.isEmpty, !arguments.has("to"), !arguments.has("helm") else {
+      throw UsageError("--new-ca takes no HOST, --to or --helm; issue the certificates afterwards")
     }
     let key = Files.resolve(PrivateAuthority.keyFileName, in: plan)
     guard !Files.exists(key) else {

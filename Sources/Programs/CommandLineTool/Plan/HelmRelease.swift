@@ -1,3 +1,4 @@
+internal import Certificates
 internal import Configuration
 internal import ControlCore
 internal import Crypto
@@ -13,6 +14,15 @@ struct HelmRelease {
   static let option = Option.value(
     "helm", "NAME", "instead of HOST: plan four secure pods for the Helm release NAME[.NAMESPACE]")
   static let valuesFileName = "values.json"
+  /// The file with the values that the operator chooses, which holds no secret.
+  private static let choicesFileName = "values.yaml"
+  private static let choices = """
+    # Your values for the chart; configs/helm/swarmoracle/values.yaml lists them all.
+    # Every helm command passes this file after \(valuesFileName).
+    image: ""
+    replicas: \(founderCount)
+
+    """
   static let backupKeyFileName = "backup.secret"
   private static let founderCount = 4
   private static let groupCapacity = 60
@@ -96,9 +106,6 @@ struct HelmRelease {
   /// Writes the chart's values, once the initial members are packed.
   func writeValues(_ cluster: ClusterFile, _ invitation: Invitation, in plan: String) throws {
     func text(_ bytes: [UInt8]) -> JSONValue { .string(String(decoding: bytes, as: UTF8.self)) }
-    func file(_ name: String) -> JSONValue {
-      text(invitation.files.first { $0.name == name }?.bytes ?? [])
-    }
     func masterKey(_ name: String) throws -> JSONValue {
       let path = "\(plan)/master-keys/\(name).key"
       _ = try MasterKey.loadOrGenerate(path)
@@ -121,15 +128,45 @@ struct HelmRelease {
         "invitation": text(JSONLayout.bytes(invitation.json)),
         "masterKey": try masterKey(invitation.name),
       ],
-      "tls": [
-        "certificate": file(PrivateAuthority.tlsFiles.certificate),
-        "privateKey": file(PrivateAuthority.tlsFiles.privateKey),
-        "authority": file(APICredentials.authorityFileName),
-      ],
+      "tls": Self.tlsValues(invitation.files),
       "backups": ["recipients": .strings([secret.recipient.text])],
     ]
     try Files.create(
       Files.resolve(Self.valuesFileName, in: plan), JSONLayout.bytes(values), mode: 0o600)
+    try Files.create(
+      Files.resolve(Self.choicesFileName, in: plan), Array(Self.choices.utf8), mode: 0o600)
+  }
+
+  /// Replaces the certificate in a plan's values by one for the same hosts and `furtherHosts`, and
+  /// returns all of them.
+  static func renewCertificate(in plan: String, adding furtherHosts: [String]) throws -> [String] {
+    let path = Files.resolve(valuesFileName, in: plan)
+    let bytes = try Files.readText(path)
+    // Whatever is wrong with the file, the remedy is the same.
+    guard let values = try? JSONValue.parse(bytes), let tls = values["tls"],
+      let hosts = tls["certificate"]?.string.flatMap(CertifiedKey.hosts)
+    else {
+      throw ConfigurationError(
+        source: path,
+        reason: "expected the chart's values with tls.certificate; to get them from the release, "
+          + "run helm get values NAME --output json")
+    }
+    let allHosts = hosts + furtherHosts.filter { !hosts.contains($0) }
+    let renewed = tlsValues(try PrivateAuthority(in: plan).files(for: allHosts))
+      .merging(["existingSecret": tls["existingSecret"]])
+    try Files.replace(path, with: JSONLayout.bytes(values.merging(["tls": renewed])), mode: 0o600)
+    return allHosts
+  }
+
+  private static func tlsValues(_ files: ClusterBootstrap.ExtraFiles) -> JSONValue {
+    func text(_ name: String) -> JSONValue {
+      .string(String(decoding: files.first { $0.name == name }?.bytes ?? [], as: UTF8.self))
+    }
+    return [
+      "certificate": text(PrivateAuthority.tlsFiles.certificate),
+      "privateKey": text(PrivateAuthority.tlsFiles.privateKey),
+      "authority": text(APICredentials.authorityFileName),
+    ]
   }
 
   /// Whether archives are small enough for the values. Those of a restored cluster may not be.
@@ -142,22 +179,23 @@ struct HelmRelease {
     let directory = ShellText.quoted(plan)
     let archives = cluster.nodes.map { "\($0.dir).tar" }
     let copies = zip(archives, pods).map { "\(ShellText.quoted($0)) as \($1).tar" }
+    let choices = "\(directory)/\(Self.choicesFileName)"
     let claim =
       Self.fit(archives)
       ? ""
       : "The archives are too large for a secret. Copy them into a volume claim, and add "
-        + "--set foundersClaim=NAME:\n  \(copies.joined(separator: "\n  "))\n"
+        + "'foundersClaim: NAME' to \(choices):\n  \(copies.joined(separator: "\n  "))\n"
     return """
-      \(claim)Install the chart:
+      \(claim)Set the image, and install the chart. It needs \(Self.founderCount) hosts, one for each pod:
+        sed -i 's|^image:.*|image: IMAGE|' \(choices)
         helm install \(name) configs/helm/swarmoracle --namespace \(namespace) \\
-          --values \(directory)/\(Self.valuesFileName) --set image=IMAGE --wait
+          -f \(directory)/\(Self.valuesFileName) -f \(choices)
+        kubectl rollout status --namespace \(namespace) statefulset/\(name)
       Then operate the cluster through a forwarded port:
         kubectl port-forward --namespace \(namespace) service/\(name) 8001 &
         \(ThisProgram.name) context add \(name) --dir \(directory) --api https://127.0.0.1:8001
-        \(ThisProgram.name) settings backupRecipients \\
-          "$(\(ThisProgram.name) backup key \(directory)/\(Self.backupKeyFileName))"
-      Keep \(directory) secret and backed up. Only \(Self.valuesFileName) goes to Kubernetes; \
-      it has neither the operator's key and token nor the keys of the CA and the backups.
+      Keep \(directory) secret and backed up. Only the values go to Kubernetes; \
+      they have neither the operator's key and token nor the keys of the CA and the backups.
 
       """
   }

@@ -23,6 +23,14 @@ int ccertificates_issue(const char *common_name, const char *hosts, int64_t begi
 // error code below zero on failure.
 int ccertificates_validity(const char *pem, int64_t *begin, int64_t *end);
 
+// The size of a host name or an address as text, with its NUL.
+#define CCERTIFICATES_HOST_BYTES 256
+
+// Writes an alternative name of the first certificate in a PEM text to `host`, which has
+// CCERTIFICATES_HOST_BYTES. Returns 1, 0 if `index` is past the last name, or a GnuTLS error code
+// below zero, also for a name that is neither a DNS name nor an IP address.
+int ccertificates_host(const char *pem, unsigned index, char *host);
+
 // Wipes and releases the texts.
 void ccertificates_free(ccertificates_pair *pair);
 
