@@ -24,12 +24,22 @@ package struct ProcessUsage {
 
   /// The memory that the process could still allocate.
   package static var freeBytes: UInt64 {
-    // Without /proc nothing is known to be free.
+    // A sandbox may hide the file.
     let text = String(decoding: (try? Files.read("/proc/meminfo")) ?? [], as: UTF8.self)
-    let words = text.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }?.split(
-      separator: " ")
-    let available = (words?.compactMap { UInt64($0) }.first ?? 0) << 10
-    return min(available, memoryLimitBytes - min(memoryLimitBytes, UInt64(memory?.resident ?? 0)))
+    return freeBytes(
+      meminfo: text, limitBytes: memoryLimitBytes, residentBytes: UInt64(memory?.resident ?? 0))
+  }
+
+  /// Returns what is left of the process's limit, or the host's available memory if `meminfo`, the
+  /// text of `/proc/meminfo`, reports less. An unknown figure sets no bound.
+  package static func freeBytes(meminfo: String, limitBytes: UInt64, residentBytes: UInt64)
+    -> UInt64
+  {
+    let unusedBytes = limitBytes - min(limitBytes, residentBytes)
+    guard let line = meminfo.split(separator: "\n").first(where: { $0.hasPrefix("MemAvailable:") }),
+      let kibibytes = line.split(separator: " ").compactMap({ UInt64($0) }).first
+    else { return unusedBytes }
+    return min(kibibytes << 10, unusedBytes)
   }
 
   /// The lower of the cgroup's memory limit and the host's RAM.
