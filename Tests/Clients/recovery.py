@@ -90,7 +90,7 @@ class Survivors(RecoveryCase):
         self.tool("cluster partition 1/2/3,4")
         for agent, written in zip(agents, paths, strict=True):
             written += self.write(agent, "local", 1) + self.write(agent, "local", 2)
-        command = "swarm recover main --from swarm/node-1 --from swarm/node-2 --dir new --encrypt"
+        command = "swarm recover main --from swarm/node-1 --from swarm/node-2 --dir new"
         self.assertIn("still running", self.tool(f"{command} --apply", 1))
         for node in range(1, 5):
             self.tool(f"cluster kill {node}")
@@ -120,7 +120,7 @@ class Survivors(RecoveryCase):
         self.tool("cluster down --dir new")
         self.tool("backup create new/node-1 --to archives")
         self.assertGreater(json.loads(self.tool("backup verify archives -o json"))["pendingOperations"], 0)
-        self.tool("swarm recover main --from new --dir again --encrypt --apply")
+        self.tool("swarm recover main --from new --dir again --apply")
         self.start("", "again")
         self.check(agent, paths)
 
@@ -209,7 +209,7 @@ class Survivors(RecoveryCase):
         self.write(agent, "local", 3)
         self.tool("cluster kill 3")
         eventually(lambda: self.tool("swarm terminate orders --force"), ignoring=AssertionError)
-        self.tool("swarm recover orders --from swarm/node-1 --dir swarm/node-1 --apply --timeout 0", 1)
+        self.tool("swarm recover orders --from swarm/node-1 --dir swarm/node-1 --apply --timeout 0 --allow-incomplete")
         self.tool("swarm terminate orders --force")
         self.assertIn("different writes", self.tool("swarm recover orders --from swarm --dir swarm/node-1 --apply", 1))
 
@@ -255,7 +255,7 @@ class Backups(RecoveryCase):
         self.assertGreaterEqual(json.loads(self.tool(verify))["swarms"]["orders"]["pendingOperations"], 4)
         self.assertEqual(json.loads(self.tool(f"{verify} --final-only"))["swarms"]["orders"]["pendingOperations"], 0)
         self.tool("cluster down")
-        self.start("4 --from archives --all --secret backup.secret", "new")
+        self.start("4 --from archives --secret backup.secret", "new")
         self.check(agent, paths)
         self.assertEqual(self.claim(receiver), [message])
         self.tool("swarm hosts empty --add 1,2 --dir new --timeout 60s")
@@ -270,19 +270,19 @@ class Backups(RecoveryCase):
         self.tool("swarm peer orders feed --remove")
         self.tool("backup create swarm/node-1 --swarm orders --to archives")
         self.tool("cluster down")
-        self.start("1 --from archives --all", "new")
+        self.start("1 --from archives", "new")
         eventually(lambda: self.call(sender, "GET", "/agents/me"), ignoring=AssertionError)
         with self.assertRaisesRegex(AssertionError, "isolation"):
             self.call(sender, "POST", "/outbox", {"to": "orders", "kind": "notify", "body": {}})
 
-    def test_a_copy_has_one_host_and_paused_webhooks(self):
+    def test_a_copy_has_all_hosts_and_paused_webhooks(self):
         self.start("2")
         agent = self.create("orders")
         room = "question:" + self.write(agent, "final")[0].split("/")[-1]
         hook = self.call(agent, "POST", "/webhooks", {"url": "https://receiver.invalid/", "rooms": [room]})["id"]
         self.tool("backup create swarm --all --to archives")
         output = self.tool("swarm restore copy --source orders --allow-copy --dir swarm/node-1 --from archives")
-        self.assertIn("missing: 1 of 2 hosts", output)
+        self.assertIn("hosts: 2; validators: 2", output)
         self.assertEqual(self.call(("copy", agent[1]), "GET", f"/webhooks/{hook}")["state"], "paused")
         self.assertEqual(self.call(("copy", agent[1]), "POST", f"/webhooks/{hook}/resend")["state"], "delivering")
 

@@ -1,16 +1,21 @@
-"""Which state a restore takes: the newest that it is given, or the last before a mistake.
+"""Which state a restore takes: the newest that it is given, or the last before a mistake. What it keeps.
 
     python restores.py EXECUTABLE [TEST...]
 """
 
 import json
+import os
+import re
 import secrets
 import shutil
+import tempfile
 import unittest
 from datetime import UTC, datetime
+from pathlib import Path
 
 import httpx2
 from local_cluster import HTTP, eventually, previous_release
+from ports import reserve_base_port
 from recovery import RecoveryCase
 
 
@@ -18,6 +23,14 @@ class RestoreCase(RecoveryCase):
     def admin(self, swarm, directory="swarm"):
         file = "operator.token" if swarm == "main" else f"{swarm}.admin.token"
         return swarm, (self.home / directory / file).read_text().strip()
+
+    def protections(self, directory):
+        settings = json.loads((self.home / directory / "node-1/node.json").read_text())
+        marks = {"tls": "certificateFile", "encryption": "masterKeyFile", "closed": '"access"'}
+        return {name for name, mark in marks.items() if mark in json.dumps(settings)}
+
+    def count_nodes(self, directory):
+        return len(json.loads((self.home / directory / "cluster.json").read_text())["nodes"])
 
     def status(self, agent, path):
         url = f"{self.apis[0]}/v1/swarms/{agent[0]}{path}"
@@ -102,7 +115,7 @@ class Newest(RestoreCase):
         self.assertIn("follows a missing backup", self.tool("backup verify archives", 1))
         self.tool("backup verify archives --final-only")
 
-    def test_a_corrupt_archive_is_bridged_and_dropped_encryption_is_named(self):
+    def test_a_corrupt_archive_is_bridged_and_encryption_is_kept(self):
         self.start("2 --encrypt")
         self.encrypt_backups()
         agent = self.register("main")
@@ -117,22 +130,9 @@ class Newest(RestoreCase):
         self.assertIn("damaged, but restorable", self.tool("backup verify from-1 from-2 --secret backup.secret", 1))
         self.tool("cluster down")
         output = self.start("1 --from from-1 --from from-2 --secret backup.secret", "new")
-        self.assertRegex(output, f"warning: .*{file.name}: it is corrupt")
-        self.assertIn("restore with --encrypt", output)
+        self.assertRegex(output, f"left out: .*{file.name}: it is corrupt")
+        self.assertEqual(self.protections("new"), {"encryption"})
         self.check(agent, paths)
-
-    def test_dropping_tls_is_named(self):
-        self.start("1")
-        self.tool("cluster plan 127.0.0.1 --secure --dir secure")
-        self.tool("cluster down")
-        settings = json.loads((self.home / "swarm/node-1/node.json").read_text())
-        planned = json.loads((self.home / "secure/node-1/node.json").read_text())["api"]
-        for name in "certificateFile", "privateKeyFile":
-            settings["api"][name] = str(self.home / "secure/node-1" / planned[name])
-        (self.home / "swarm/node-1/node.json").write_text(json.dumps(settings))
-        self.tool("backup create swarm/node-1 --to archives")
-        self.assertIn("over TLS", self.tool("cluster plan 127.0.0.1 --dir plain --from archives"))
-        self.assertNotIn("warning", self.tool("cluster plan 127.0.0.1 --dir again --from archives --secure"))
 
     def test_swarms_that_cannot_come_back_are_named_and_keep_no_other_from_starting(self):
         self.start("4")
@@ -145,10 +145,130 @@ class Newest(RestoreCase):
         self.tool("backup create swarm/node-1 --swarm late --to archives")
         self.tool("cluster down")
         self.addCleanup(self.tool, "cluster down --dir new")
-        output = self.tool(f"cluster up 1 --dir new --from archives --all --until {until} --detach", 1)
+        output = self.tool(f"cluster up 1 --dir new --from archives --until {until} --detach", 1)
         self.assertRegex(output, "(?s)node-1 .*missing: the signed swarm shared.*missing: the swarm late")
         self.assertNotIn("404", output)
         self.apis = [node["api"] for node in json.loads((self.home / "new/cluster.json").read_text())["nodes"]]
+        self.assertEqual(self.status(agent, "/agents/me"), 200)
+
+
+class Protection(RestoreCase):
+    ALL = frozenset({"tls", "encryption", "closed"})
+
+    def back_up_secure_node(self):
+        """Leaves the archives of a stopped secure node with a memory and an open swarm."""
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        port = reserve_base_port() + 1
+        self.tool(f"cluster plan 127.0.0.1 --secure --port {port} --api-port {port}")
+        self.addCleanup(self.tool, "cluster down --dir plan")
+        self.tool("cluster up --dir plan --detach")
+        self.tool("agent register --name ada --save ada.token --dir plan")
+        self.tool("memory remember 4711 --token-file ada.token --consistency final --dir plan")
+        self.tool("swarm create orders --dir plan")
+        self.tool("backup create plan/node-1 --to archives")
+        self.tool("cluster down --dir plan")
+
+    def test_every_new_cluster_keeps_tls_encryption_and_closed_access(self):
+        self.back_up_secure_node()
+        self.tool("cluster plan 127.0.0.1 --from archives --dir planned")
+        self.tool("swarm recover main --from plan/node-1 --dir recovered --apply")
+        self.tool("swarm recover main 127.0.0.1 --from plan/node-1 --dir replanned --apply")
+        self.assertIn("local/ca.crt", self.start("1 --from archives", "local"))
+        for directory in "planned", "recovered", "replanned", "local":
+            self.assertEqual(self.protections(directory), self.ALL, directory)
+        self.assertIn("4711", self.tool("memory list --token-file ada.token --dir local"))
+        self.assertIn("orders", self.tool("swarm list --dir local"))
+        self.assertIn("--token-file", self.tool(f"agent list --api {self.apis[0]} --ca-file local/ca.crt", 1))
+        self.tool("backup create local/node-1 --to again")
+        self.tool("backup verify again --secret local/backup.secret")
+        self.tool("cluster plan 192.0.2.1 --from archives --dir open --insecure")
+        self.assertEqual(self.protections("open"), {"encryption"})
+
+    def test_a_secure_cluster_that_still_runs_is_not_recovered_or_split(self):
+        self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        port = reserve_base_port() + 1
+        self.tool(f"cluster plan 127.0.0.1 127.0.0.2 --secure --port {port} --api-port {port}")
+        self.addCleanup(self.tool, "cluster down --dir plan")
+        self.tool("cluster up --dir plan --detach")
+        self.tool("cluster stop 1 --dir plan")
+        for command in "swarm recover main --from plan/node-1 --dir new", "recover plan/node-1 --sole-voter":
+            self.assertIn(f"running at https://127.0.0.2:{port}", self.tool(f"{command} --apply", 1))
+        self.tool("cluster down --dir plan")
+        self.tool("recover plan/node-1 --sole-voter --apply")
+
+    def test_a_swarm_is_refused_at_a_node_with_less_protection(self):
+        self.back_up_secure_node()
+        self.start("1")
+        command = "swarm restore orders --dir swarm/node-1 --from archives --secret plan/backup.secret"
+        self.assertRegex(self.tool(command, 1), "lacks: TLS, encryption at rest; .*--insecure")
+        self.assertNotIn("orders", self.tool("swarm list"))
+        self.tool(f"{command} --insecure")
+
+    def test_hosts_and_validators_are_kept_or_the_restore_is_refused(self):
+        self.start("5")
+        agent = self.create("orders", "--hosts 1,2,3,4,5")
+        self.register("main")
+        self.tool("backup create swarm --to archives")
+        restore = "swarm restore orders --dir swarm/node-1 --from archives"
+        self.tool("swarm terminate orders --force")
+        self.assertIn("hosts: 5; validators: 5", self.tool(restore))
+
+        self.tool("swarm terminate orders --force")
+        self.tool("cluster stop 5")
+        eventually(lambda: re.search("node-5.* (down|left)", self.tool("member list")))
+        self.assertRegex(self.tool(restore, 1), "had 5 hosts, and would get only 4; .*--allow-incomplete")
+        self.assertNotIn("orders", self.tool("swarm list"))
+        self.assertIn("missing: 1 of 5 hosts", self.tool(f"{restore} --allow-incomplete"))
+        self.assertEqual(self.status(agent, "/agents/me"), 200)
+        self.tool("cluster down")
+
+        plan = "cluster plan 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 --from archives --dir planned"
+        self.assertIn("list 5 hosts", self.tool(plan, 1))
+        self.assertFalse((self.home / "planned").exists())
+        self.tool(f"{plan} --allow-incomplete")
+        self.tool("swarm recover main --from swarm --dir recovered --apply")
+        self.assertEqual(self.count_nodes("recovered"), 5)
+
+    def test_a_missing_swarm_or_memory_gives_status_1(self):
+        self.start("1")
+        self.write(self.register("main"), "final")
+        self.tool("settings backupRecipients none")
+        self.tool("backup create swarm/node-1 --to plain --allow-incomplete")
+        self.tool(f"settings backupRecipients {self.tool('backup key swarm/backup.secret').strip()}")
+        self.create("orders")
+        self.tool("backup create swarm/node-1 --swarm main --to main")
+        for archives, finding in ("plain", "content of 1 memories"), ("main", "missing: the swarm orders"):
+            command = f"cluster plan 127.0.0.1 --from {archives} --dir from-{archives}"
+            self.assertIn(finding, self.tool(command, 1))
+            self.tool(f"{command}-anyway --allow-incomplete")
+
+    def test_of_two_swarms_with_one_name_none_is_guessed(self):
+        self.start("1")
+        first = self.create("orders")
+        restore = "swarm restore orders --dir swarm/node-1 --from archives"
+        for following in restore, restore, "swarm create orders", None:
+            self.tool("backup create swarm/node-1 --swarm orders --to archives")
+            self.tool("swarm terminate orders --force")
+            if following:
+                self.tool(following)
+        choices = re.findall(r"--until \S+", self.tool(restore, 1))
+        self.tool(f"{restore} {choices[1]}")
+        self.assertEqual(self.status(first, "/agents/me"), 200)
+
+    @unittest.skipUnless(os.environ.get("PREVIOUS"), "only the previous release writes such archives")
+    def test_earlier_archives_keep_their_exit_statuses_and_their_protection(self):
+        with previous_release():
+            self.start("2 --encrypt")
+            self.write(self.register("main"), "final")
+            agent = self.create("orders")
+            self.tool("backup create swarm --all --to archives")
+            self.tool("cluster down")
+        self.tool("cluster plan 192.0.2.1 --from archives --dir planned")
+        self.assertIn("not restored: the swarms orders", self.start("1 --from archives", "new"))
+        self.assertEqual(self.protections("new"), {"encryption"})
+        command = "swarm restore orders --dir new/node-1 --from archives"
+        self.assertIn("missing: 1 of 2 hosts", self.tool(command))
+        self.tool(f"{command} --protect", 1)
         self.assertEqual(self.status(agent, "/agents/me"), 200)
 
 
@@ -213,7 +333,7 @@ class Mistakes(RestoreCase):
         self.assertRegex(output, "(?s)using the backup of .*left out: 1.*erasures after")
         self.check(agents[1], paths[1:])
         self.tool("cluster down")
-        output = self.start(f"1 --from archives --all --until {mistake}", "new")
+        output = self.start(f"1 --from archives --until {mistake}", "new")
         self.assertIn("not restored: the swarm later", output)
         for agent, path in zip(agents, paths, strict=True):
             self.check(agent, [path])
@@ -243,7 +363,7 @@ class Settings(RestoreCase):
             self.tool(f"backup create {old} --all --to archives-{old}")
             self.tool(f"backup verify archives-{old} --all")
             self.tool(f"cluster down --dir {old}")
-            self.start(f"1 --from archives-{old} --all", new)
+            self.start(f"1 --from archives-{old}", new)
             self.assertLessEqual(values.items(), self.call(admin, "GET", "/settings")["settings"].items())
 
 

@@ -237,7 +237,6 @@ enum SwarmCreation {
       }
       throw error
     }
-    if let warning = swarm["warning"]?.string { console.error("warning: \(warning)") }
     guard let file, let newFile else { return .object((swarm.object ?? []) + token) }
     try Files.move(newFile, to: file)
     console.error(
