@@ -7,37 +7,10 @@
 #
 # Needs iproute2. It ends with status 0 only if every step did what it should, and with 77 where the
 # machine allows no networks of its own.
-source "$(dirname "${BASH_SOURCE[0]}")/namespaces.sh"
+source "$(dirname "${BASH_SOURCE[0]}")/packaged.sh"
 
 plan="$work/plan"
 api=http://192.0.2.1:8001,http://192.0.2.2:8001,http://192.0.2.3:8001
-export PROGRAM="$program" WORK="$work" PATH="$work/bin:$PATH"
-
-# What `cluster plan` tells an operator to type is typed here. So there are an ssh that goes to the
-# hosts of this trial, each with a /var/lib/swarmoracle of its own, and a systemctl that runs what
-# the package's service does.
-mkdir "$work/bin"
-cat >"$work/bin/ssh" <<'SSH'
-#!/usr/bin/env bash
-last="${1##*.}"
-host="node-${last:0:1}"
-mkdir -p "$WORK/$host"
-exec nsenter --net="/run/netns/$host" unshare --mount bash -c '
-  mount --bind "$0" /var/lib/swarmoracle && eval "$1"' "$WORK/$host" "$2"
-SSH
-cat >"$work/bin/runuser" <<'RUNUSER'
-#!/usr/bin/env bash
-exec "${@:4}"
-RUNUSER
-cat >"$work/bin/systemctl" <<'SYSTEMCTL'
-#!/usr/bin/env bash
-name="${3#*@}"
-command="$(sed -n 's/^ExecStart=//p' configs/debian/swarmoracle@.service)"
-command="${command//%i/$name}"
-setsid ${command/#\/usr\/bin\/swarmoracle/"$PROGRAM"} </dev/null >>"$WORK/$name.log" 2>&1 &
-echo "$!" >"$WORK/$name.pid"
-SYSTEMCTL
-chmod +x "$work"/bin/*
 
 start() { ssh "root@$2" "systemctl enable --now swarmoracle@$1"; }
 
