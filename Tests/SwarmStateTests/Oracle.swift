@@ -272,7 +272,8 @@ extension Oracle {
   private func summary(_ fact: Fact<AgentRegistration>) -> AgentSummary {
     AgentSummary(
       agent: fact.content.agent, name: fact.content.name,
-      capabilities: fact.content.capabilities, stamp: fact.stamp)
+      capabilities: fact.content.capabilities,
+      grantedCapabilities: fact.content.grantedCapabilities, stamp: fact.stamp)
   }
 
   private func question(_ question: QuestionID) -> QuestionSummary? {

@@ -19,14 +19,25 @@ package struct Capabilities: OptionSet, Hashable, Sendable {
   package static let readOnly = Capabilities(rawValue: 8)
   /// A read-only agent that may also report as the exporter of its own name.
   package static let exporter = Capabilities(rawValue: 24)
+  /// May use memories and spaces.
+  package static let memory = Capabilities(rawValue: 32)
+  /// May use keys, leases, locks, records and collections.
+  package static let state = Capabilities(rawValue: 64)
 }
 
 extension Capabilities {
-  /// Every capability there is.
+  /// The list that grants every capability, under every protocol version.
   package static let all: Capabilities = [.ask, .answer, .resolve]
+  /// The capabilities that an agent has without listing them, unless it lists one of them.
+  package static let storage: Capabilities = [.memory, .state]
+
+  /// The protocol version that a registration with this list needs; 0 for any.
+  package var requiredVersion: UInt16 { isDisjoint(with: .storage) ? 0 : 10 }
 
   /// Whether a registration may have this value.
-  package var isValid: Bool { isSubset(of: .all) || self == .readOnly || self == .exporter }
+  package var isValid: Bool {
+    isSubset(of: [.all, .storage]) || self == .readOnly || self == .exporter
+  }
 }
 
 /// A new agent.
@@ -62,7 +73,16 @@ package struct AgentRegistration: OperationBody {
 
   var header: OperationHeader {
     // The agent does not exist yet, so it has no allowance.
-    OperationHeader(tag: 1, author: agent, isRateLimited: false)
+    OperationHeader(
+      tag: 1, protocolVersion: capabilities.requiredVersion, author: agent, isRateLimited: false)
+  }
+
+  /// The capabilities that the agent has: those in its list, and those that the list implies.
+  package var grantedCapabilities: Capabilities {
+    if let role = PanelRole(of: self) { return role.capabilities }
+    let impliesStorage =
+      !capabilities.isDisjoint(with: .all) && capabilities.isDisjoint(with: .storage)
+    return impliesStorage ? capabilities.union(.storage) : capabilities
   }
 
   mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {

@@ -125,20 +125,34 @@ package struct RequestPipeline: EndpointCaller {
     guard let agent = context.credentials.agent else { return }
     service.shared.metrics.agents.record(agent.agent, at: backend.now)
     if let refusal = service.shared.access.refusal(ofGone: agent.agent) { throw refusal }
-    if policy.right == .write, agent.capabilities.contains(.readOnly) || agent.capabilities.isEmpty
-    {
+    if policy.right == .write, context.credentials.isReadOnly {
       throw APIProblem(
         .forbidden, "agent \(agent.agent) can only read; use an agent that has a capability")
     }
-    guard policy.sessions != .all, let session = context.credentials.session else { return }
-    guard policy.sessions == .unrestricted else {
+    if policy.sessions == .none, context.credentials.session != nil {
       throw APIProblem(.forbidden, "a session cannot call \(endpoint.name); use the API key")
     }
-    guard session.isRestricted || session.capabilities != agent.capabilities else { return }
-    throw APIProblem(
-      .forbidden,
-      "a session with restricted capabilities cannot erase or share a space, change a panel, or"
-        + " delete by filter; use the API key")
+    try requireNeed(of: endpoint, policy, context)
+  }
+
+  private func requireNeed(
+    of endpoint: ServiceEndpoint, _ policy: EndpointPolicy, _ context: RequestContext
+  ) throws(APIProblem) {
+    let need = endpoint.need(under: policy)
+    let hasList = context.credentials.restrictedSession != nil
+    if hasList, need == .unlimited || policy.sessions == .unrestricted {
+      throw APIProblem(
+        .forbidden,
+        "a session with a list of capabilities cannot call \(endpoint.name); use the API key, or"
+          + " a session without a list")
+    }
+    switch need {
+    case .nothing: break
+    case .capabilities(let needed) where policy.right == .write: try context.require(needed)
+    case .capabilities(let needed): try context.requireReading(needed)
+    case .membership: if hasList { try context.require(.answer) }
+    case .unlimited: try context.requireReading(.storage)
+    }
   }
 
   func admit(_ endpoint: ServiceEndpoint, _ context: RequestContext, _ values: FieldValues)

@@ -9,20 +9,22 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "putKey", .init(.put, "/v1/kv/{key}...", sdk: "keys.put"),
       "Writes a key, optionally as a compare-and-set on its version.", .agentOrOperator, .command,
-      policy: .command(needing: .node),
+      policy: .command(needing: .node).needing(.state),
       problems: [.versionConflict, .limitReached], ControlHandler.putKey),
     Endpoint(
       "getKey", .init(.get, "/v1/kv/{key}...", sdk: "keys.get"),
-      "Returns a key's value and version.", .agentOrOperator, .control, policy: .read(of: .node),
+      "Returns a key's value and version.", .agentOrOperator, .control,
+      policy: .read(of: .node).needing(.state),
       ControlHandler.getKey),
     Endpoint(
       "deleteKey", .init(.delete, "/v1/kv/{key}...", sdk: "keys.delete"),
       "Deletes a key, optionally only if it has a given version.", .agentOrOperator, .command,
-      policy: .command(needing: .node),
+      policy: .command(needing: .node).needing(.state),
       problems: [.versionConflict], ControlHandler.deleteKey),
     Endpoint(
       "listKeys", .init(.get, "/v1/kv", sdk: "keys.list"),
-      "Lists keys in byte order.", .agentOrOperator, .control, policy: .read(of: .node),
+      "Lists keys in byte order.", .agentOrOperator, .control,
+      policy: .read(of: .node).needing(.state),
       ControlHandler.listKeys),
   ]
 }

@@ -5,25 +5,27 @@ extension Endpoint<ControlHandler> {
   static let leases: [Endpoint] = [
     Endpoint(
       "grantLease", .init(.post, "/v1/leases", sdk: "leases.grant", status: 201),
-      "Grants a lease.", .agentOrOperator, .command, policy: .command(needing: .node),
+      "Grants a lease.", .agentOrOperator, .command,
+      policy: .command(needing: .node).needing(.state),
       problems: [.limitReached],
       ControlHandler.grantLease),
     Endpoint(
       "keepLease", .init(.post, "/v1/leases/{leaseId}/keepalive", sdk: "leases.keep"),
       "Renews a lease, resetting its TTL.", .agentOrOperator, .command,
-      policy: .command(needing: .node, audit: .none), ControlHandler.renewLease),
+      policy: .command(needing: .node, audit: .none).needing(.state), ControlHandler.renewLease),
     Endpoint(
       "revokeLease", .init(.delete, "/v1/leases/{leaseId}", sdk: "leases.revoke"),
       "Revokes a lease, deleting its keys and releasing its locks.", .agentOrOperator, .command,
-      policy: .command(needing: .node),
+      policy: .command(needing: .node).needing(.state),
       ControlHandler.revokeLease),
     Endpoint(
       "getLease", .init(.get, "/v1/leases/{leaseId}", sdk: "leases.get"),
-      "Returns a lease.", .agentOrOperator, .control, policy: .read(of: .node),
+      "Returns a lease.", .agentOrOperator, .control, policy: .read(of: .node).needing(.state),
       ControlHandler.getLease),
     Endpoint(
       "listLeases", .init(.get, "/v1/leases", sdk: "leases.list"),
-      "Lists leases, ordered by ID.", .agentOrOperator, .control, policy: .read(of: .node),
+      "Lists leases, ordered by ID.", .agentOrOperator, .control,
+      policy: .read(of: .node).needing(.state),
       ControlHandler.listLeases),
   ]
 }

@@ -9,21 +9,24 @@ extension Endpoint<ControlHandler> {
     Endpoint(
       "acquireLock", .init(.post, "/v1/locks/{name}...", sdk: "locks.acquire"),
       "Acquires a lock, optionally waiting for it, and returns a fencing token.", .agentOrOperator,
-      .command, policy: .command(needing: .node), problems: [.lockTaken, .limitReached],
+      .command, policy: .command(needing: .node).needing(.state),
+      problems: [.lockTaken, .limitReached],
       ControlHandler.acquireLock),
     Endpoint(
       "releaseLock", .init(.delete, "/v1/locks/{name}...", sdk: "locks.release"),
-      "Releases a lock.", .agentOrOperator, .command, policy: .command(needing: .node),
+      "Releases a lock.", .agentOrOperator, .command,
+      policy: .command(needing: .node).needing(.state),
       problems: [.notHolder],
       ControlHandler.releaseLock),
     Endpoint(
       "getLock", .init(.get, "/v1/locks/{name}...", sdk: "locks.get"),
-      "Returns a lock's holder and waiters.", .agentOrOperator, .control, policy: .read(of: .node),
+      "Returns a lock's holder and waiters.", .agentOrOperator, .control,
+      policy: .read(of: .node).needing(.state),
       ControlHandler.getLock),
     Endpoint(
       "listLocks", .init(.get, "/v1/locks", sdk: "locks.list"),
       "Lists held locks in byte order of their names.", .agentOrOperator, .control,
-      policy: .read(of: .node),
+      policy: .read(of: .node).needing(.state),
       ControlHandler.listLocks),
   ]
 }

@@ -18,6 +18,8 @@ package struct FeedEvent: Sendable {
     self.json = json
   }
 
+  var isOfMemories: Bool { type.hasPrefix("memory:") || type.hasPrefix("space:") }
+
   /// Whether both are equal apart from their timestamps.
   func isSame(as other: FeedEvent) -> Bool {
     guard type == other.type, erasuresVersion == other.erasuresVersion else { return false }
@@ -62,6 +64,12 @@ package final class EventBatch {
       checked = (erasures.version, batch)
     }
     return checked.batch ?? self
+  }
+
+  /// The batch without changes of memories. The cursor stays, so the result may be a bookmark.
+  var withoutMemories: EventBatch {
+    guard events.contains(where: \.isOfMemories) else { return self }
+    return EventBatch(topic, cursor: cursor, events.filter { !$0.isOfMemories })
   }
 }
 

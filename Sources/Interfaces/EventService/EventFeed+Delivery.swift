@@ -115,7 +115,8 @@ extension EventFeed {
     subscription.servedAt = backend.now
     let erasures = backend.finalSummary.erasures
     for (index, rendered) in batches.enumerated() {
-      let batch = rendered.applying(erasures)
+      var batch = rendered.applying(erasures)
+      if !subscription.includesMemories { batch = batch.withoutMemories }
       if batch.events.isEmpty, batch.cursor == nil { continue }
       if index == batches.count - 1, subscription.state == .caughtUp {
         subscription.sequence = subscription.group.sequence

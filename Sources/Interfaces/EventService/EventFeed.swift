@@ -135,6 +135,7 @@ package final class EventFeed: FeedObserver {
     let subscription = EventSubscription(
       topics, after: cursor ?? head.position.limited(to: group.parts), in: group, of: self,
       subscriber, at: now)
+    subscription.includesMemories = credentials.mayRead(.memory)
     if cursor == nil {
       subscription.reader.move(group.parts, to: head.position, before: head.index)
     }
@@ -173,6 +174,10 @@ package final class EventFeed: FeedObserver {
       guard caller == agent else {
         throw APIProblem(
           .forbidden, "agent \(caller) cannot subscribe to another agent's topic")
+      }
+      guard !credentials.isLimited || !credentials.capabilities.isEmpty else {
+        throw APIProblem(
+          .forbidden, "a session without capabilities cannot follow \(topic.name); list one")
       }
     }
   }

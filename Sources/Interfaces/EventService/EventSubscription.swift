@@ -36,6 +36,9 @@ package final class EventSubscription {
   /// Whether the client's cursor is from before a restore, which it has yet to be told.
   var needsReset = false
 
+  /// Whether the subscriber may see changes of memories.
+  var includesMemories = true
+
   var state = State.queued
   var reader: FeedReader
   let group: SubscriberGroup

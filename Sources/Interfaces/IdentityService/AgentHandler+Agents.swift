@@ -15,7 +15,12 @@ extension Endpoint<AgentHandler> {
       "registerAgent",
       .init(.post, "/v1/agents/register", sdk: "agents.register", location: "/v1/agents/"),
       "Registers an agent and returns its API key, which is shown only once.", .openOrOperator,
-      .lane, policy: .write(quota: .agent), isSecret: true,
+      .lane,
+      policy: .write(quota: .agent).adjusted { policy, request in
+        guard case .texts(let names)? = request["capabilities"] else { return }
+        let version = CapabilityNames.capabilities(named: names).requiredVersion
+        if version > 0 { policy.minimumVersion = version }
+      }, isSecret: true,
       problems: [.forbidden, .tokenInUse, .idempotencyMismatch],
       AgentHandler.register),
     Endpoint(
@@ -25,7 +30,8 @@ extension Endpoint<AgentHandler> {
       AgentHandler.listAgents),
     Endpoint(
       "getOwnAgent", .init(.get, "/v1/agents/me", sdk: "agents.me"),
-      "Returns the authenticated agent.", .agent, .nodeOrLedger, policy: .read(of: .swarm),
+      "Returns the authenticated agent.", .agent, .nodeOrLedger,
+      policy: .read(of: .swarm).needing(.nothing),
       problems: [.notFound, .overloaded, .storageFailed], AgentHandler.getAgent),
     Endpoint(
       "getAgent", .init(.get, "/v1/agents/{agentId}", sdk: "agents.get"),

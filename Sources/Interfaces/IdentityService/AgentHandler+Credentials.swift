@@ -15,7 +15,7 @@ extension Endpoint<AgentHandler> {
     Endpoint(
       "replaceKey", .init(.post, "/v1/agents/{agentId}/key", sdk: "agents.replaceKey"),
       "Rotates an agent's API key and revokes its sessions.", .agentOrOperator, .lane,
-      policy: .write(quota: .exempt, right: .read, sessions: .none),
+      policy: .write(quota: .exempt, right: .read, sessions: .none).needing(.nothing),
       isSecret: true, problems: [.tokenInUse, .idempotencyMismatch, .tooManyWrites],
       AgentHandler.replaceKey),
     Endpoint(

@@ -37,8 +37,9 @@ package struct AgentProfile: Request {
       "capabilities", .choices(CapabilityNames.all.map(\.name) + CategoryNames.all),
       echoed: \.capabilities,
       as: .list(.choice(CapabilityNames.all.map(\.name))), defaultValue: "[ask, answer]",
-      "The agent's permissions. Granting resolve requires the operator token. Categories"
-        + " count as specialties, and alone leave the default permissions."),
+      "The agent's permissions. It has both memory and state, unless the list names one of them."
+        + " Granting resolve requires the operator token. Categories count as specialties, and"
+        + " alone leave the default permissions."),
   ]
 
   static let properties =

@@ -14,13 +14,18 @@ extension Endpoint<SessionHandler> {
     Endpoint(
       "createSession", .init(.post, "/v1/sessions", sdk: "sessions.create", status: 201),
       "Creates a short-lived session token, optionally with fewer capabilities than the API key.",
-      .agent, policy: .read(of: .swarm, sessions: .none).ofThisNode, isSecret: true,
+      .agent,
+      policy: .read(of: .swarm, sessions: .none).ofThisNode.needing(.nothing).adjusted {
+        policy, request in
+        // The other swarm cannot tell what the agent is limited to.
+        if request["audience"] != nil { policy.need = .unlimited }
+      }, isSecret: true,
       problems: [.forbidden, .notReady, .isolation],
       SessionHandler.createSession),
     Endpoint(
       "endSessions", .init(.delete, "/v1/sessions", sdk: "sessions.end", status: 200),
       "Revokes all of the agent's sessions on every node.", .agent, .lane,
-      policy: .write(quota: .exempt, right: .read, sessions: .none),
+      policy: .write(quota: .exempt, right: .read, sessions: .none).needing(.nothing),
       problems: [.forbidden, .notReady], SessionHandler.endSessions),
     Endpoint(
       "listSessionKeys", .init(.get, "/.well-known/jwks.json", sdk: "sessions.keys"),
@@ -39,8 +44,8 @@ private struct SessionRequest: Request {
   static let fields: [Field<SessionRequest>] = [
     Field(
       "capabilities", .choices(CapabilityNames.all.map(\.name)), \.capabilities,
-      "The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase"
-        + " or share a space."),
+      "The only things that the session may do, besides reading public data. Without a list, it"
+        + " has the agent's rights."),
     Field(
       "seconds", .integer(1...Int64(SessionToken.secondsMax)), \.seconds, defaultValue: "3600",
       "The session's lifetime in seconds."),
@@ -126,8 +131,8 @@ extension SessionHandler {
       keyDigest: backend.lookUp { $0.credential(of: agent.agent)?.replacement }?.tokenDigest)
     session.swarm = audience?.genesis.id ?? backend.swarmID
     if audience != nil { session.source = shared.budget?.number }
-    return .now(
-      NewSession(session: session, token: session.text(in: cluster, signedWith: key)))
+    let token = session.text(in: cluster, under: backend.protocolVersion, signedWith: key)
+    return .now(NewSession(session: session, token: token))
   }
 
   fileprivate typealias RevocationResponse = MergedResponse<EndedSessions, WriteReceipt>

@@ -1,5 +1,6 @@
 internal import ExecutionCore
 internal import Primitives
+internal import Operations
 internal import Records
 internal import ServiceKit
 
@@ -17,6 +18,18 @@ package enum FinalTables {
           + names.joined(separator: ", "))
     }
     return schema
+  }
+
+  /// Returns the capability that covers a table's rows; empty for public data.
+  static func capability(toRead schema: TableSchema) -> Capabilities {
+    switch schema.name {
+    case "collection", "record", "record_write", "set_element", "record_request",
+      "pending_duplicate", "duplicate_increment":
+      .state
+    case "space_fact", "memory_fact", "expired_memory": .memory
+    case "request_record": .storage
+    default: []
+    }
   }
 
   /// Parses one key column from each path segment.

@@ -1,5 +1,6 @@
 internal import ExecutionCore
 internal import HandlerKit
+internal import Operations
 internal import Records
 internal import ServiceKit
 internal import SwarmBackend
@@ -149,7 +150,7 @@ extension LedgerHandler {
           "operation \(operation) not found on this node; it may not have replicated yet, or be "
             + "older than the node's history")
       }
-      try requireNotErased(proof.parts.operation)
+      try requireReadable(proof.parts.operation)
       return ProofView(operation: operation, proof: proof)
     }
   }
@@ -175,6 +176,7 @@ extension LedgerHandler {
     _ request: ProofRequest
   ) throws(APIProblem) -> Deferred<LedgerProof> {
     let schema = try FinalTables.schema(named: context.pathParameters[0])
+    try context.requireReading(FinalTables.capability(toRead: schema))
     let key = try FinalTables.key(Array(context.pathParameters.dropFirst()), of: schema)
     let ledger = try finalLedger()
     return try deferredRead {
@@ -186,7 +188,11 @@ extension LedgerHandler {
   }
 
   /// A proof has its operation's bytes, and cannot be given without them.
-  private func requireNotErased(_ operation: [UInt8]) throws(APIProblem) {
+  private func requireReadable(_ operation: [UInt8]) throws(APIProblem) {
+    // Bytes that do not decode have stored nothing.
+    if context.credentials.isLimited, let decoded = try? SwarmOperation(decoding: operation) {
+      try context.requireReading(decoded.readingCapability)
+    }
     guard backend.finalSummary.erasures.covers(operation: operation) else { return }
     throw APIProblem(
       .erased, "the operator has erased this operation's question or agent; its receipt remains")
@@ -197,7 +203,7 @@ extension LedgerHandler {
   ) throws(APIProblem) -> LedgerProof {
     switch result {
     case .proof(let proof):
-      if let operation = proof.operationBytes { try requireNotErased(operation) }
+      if let operation = proof.operationBytes { try requireReadable(operation) }
       return proof
     case .unknown:
       throw APIProblem(
@@ -244,6 +250,21 @@ extension LedgerProof {
       guard path.table == Ledger.refusedSchema.number, case .bytes(let bytes)? = path.values?.last
       else { return nil }
       return bytes
+    }
+  }
+}
+
+extension SwarmOperation {
+  /// The capability that covers its content; empty for public data.
+  fileprivate var readingCapability: Capabilities {
+    switch self {
+    case .define, .change: .state
+    case .memory: .memory
+    // A recorded request has the result of any kind of write.
+    case .request: .storage
+    case .register, .revoke, .ask, .answer, .commit, .reveal, .share, .debate, .resolve, .close,
+      .announce, .revokeSessions, .replaceKey, .panel, .retention, .tick:
+      []
     }
   }
 }

@@ -16,7 +16,8 @@ extension Endpoint<MemoryHandler> {
     "refreshMemories", .init(.post, "/v1/memories/refresh", sdk: "memories.refresh"),
     "Waits until this node has every write that a reachable host has acknowledged, and every"
       + " quorum write.",
-    .agent, policy: .read(of: .swarm).ofThisNode, problems: [.noQuorum, .notReady],
+    .agent, policy: .read(of: .swarm).needing(.memory).ofThisNode,
+    problems: [.noQuorum, .notReady],
     MemoryHandler.refresh)
 }
 

@@ -145,7 +145,7 @@ extension Endpoint<MemoryHandler> {
   static let exporting = Endpoint(
     "exportMemories", .init(.get, "/v1/spaces/{spaceId}/export", sdk: "memories.exportPage"),
     "Returns a page of a space's memories with their history, uses, links and observations.",
-    .agent, policy: .read(of: .swarm).large,
+    .agent, policy: .read(of: .swarm).needing(.memory).large,
     problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
     MemoryHandler.exportMemories)
 }

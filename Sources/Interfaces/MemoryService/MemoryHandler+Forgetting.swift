@@ -85,14 +85,14 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "forgetMemories", .init(.post, "/v1/memories/forget", sdk: "memories.forgetWhere"),
       "Deletes up to 1,000 memories that match a filter and that the agent may delete.", .agent,
-      .lane, policy: .write(quota: .exempt, sessions: .unrestricted),
+      .lane, policy: .write(quota: .exempt, sessions: .unrestricted).needing(.memory),
       problems: [
         .notFound, .forbidden, .notReady, .overloaded, .storageFailed, .idempotencyMismatch,
       ], MemoryHandler.forgetMemories),
     Endpoint(
       "forgetMemory", .init(.delete, "/v1/memories/{memoryId}", sdk: "memories.forget"),
       "Deletes a memory and its history from all replicas.", .agent, .lane,
-      policy: .write(quota: .exempt),
+      policy: .write(quota: .exempt).needing(.memory),
       problems: [.notFound, .forbidden, .notReady], MemoryHandler.forgetMemory),
   ]
 }

@@ -57,7 +57,7 @@ extension Endpoint<MemoryHandler> {
   static let importing = Endpoint(
     "importMemories", .init(.post, "/v1/spaces/{spaceId}/import", sdk: "memories.importBatch"),
     "Imports exported memories, uses, links and observations, skipping existing ones.", .agent,
-    .lane, policy: .write(quota: .memory),
+    .lane, policy: .write(quota: .memory).needing(.memory),
     problems: [.notFound, .forbidden, .notReady, .noLeader, .limitReached, .idempotencyMismatch],
     MemoryHandler.importMemories)
 }

@@ -111,24 +111,25 @@ extension Endpoint<MemoryHandler> {
   static let links: [Endpoint] = [
     Endpoint(
       "getMemoryGraph", .init(.get, "/v1/memories/{memoryId}/graph", sdk: "memories.graph"),
-      "Returns the graph of links around a memory.", .agent, policy: .read(of: .swarm),
+      "Returns the graph of links around a memory.", .agent,
+      policy: .read(of: .swarm).needing(.memory),
       problems: [.notFound, .notReady, .overloaded, .storageFailed], MemoryHandler.getMemoryGraph),
     Endpoint(
       "linkMemories", .init(.put, "/v1/links", sdk: "memories.link"),
       "Creates or updates a directed link between two memories of the same space.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.linkMemories
     ),
     Endpoint(
       "unlinkMemories", .init(.delete, "/v1/links", sdk: "memories.unlink"),
       "Removes the agent's claim to a link. The link remains while others claim it.", .agent, .lane,
-      policy: .write(quota: .exempt),
+      policy: .write(quota: .exempt).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
       MemoryHandler.unlinkMemories),
     Endpoint(
       "observeMemories", .init(.post, "/v1/links/observations", sdk: "memories.observe"),
       "Records an outcome observed with or without a memory.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
       MemoryHandler.observeMemories),
   ]

@@ -70,12 +70,14 @@ extension Endpoint<MemoryHandler> {
   static let listing: [Endpoint] = [
     Endpoint(
       "listMemories", .init(.get, "/v1/memories", sdk: "memories.list"),
-      "Lists a space's memories, newest first by default.", .agent, policy: .read(of: .swarm),
+      "Lists a space's memories, newest first by default.", .agent,
+      policy: .read(of: .swarm).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
       MemoryHandler.listMemories),
     Endpoint(
       "listMemorySessions", .init(.get, "/v1/spaces/{spaceId}/sessions", sdk: "memories.sessions"),
-      "Lists a space's sessions, most recently active first.", .agent, policy: .read(of: .swarm),
+      "Lists a space's sessions, most recently active first.", .agent,
+      policy: .read(of: .swarm).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
       MemoryHandler.listMemorySessions),
   ]

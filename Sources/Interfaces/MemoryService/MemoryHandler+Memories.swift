@@ -58,23 +58,24 @@ extension Endpoint<MemoryHandler> {
     [
       Endpoint(
         "getMemory", .init(.get, "/v1/memories/{memoryId}", sdk: "memories.get"),
-        "Returns a memory.", .agent, policy: .read(of: .swarm),
+        "Returns a memory.", .agent, policy: .read(of: .swarm).needing(.memory),
         problems: [.notFound, .notReady, .overloaded, .storageFailed],
         MemoryHandler.getMemory),
       Endpoint(
         "getMemoryHistory", .init(.get, "/v1/memories/{memoryId}/history", sdk: "memories.history"),
         "Returns the memories that a memory replaced, newest first.", .agent,
-        policy: .read(of: .swarm).large,
+        policy: .read(of: .swarm).needing(.memory).large,
         problems: [.notFound, .notReady, .overloaded, .storageFailed],
         MemoryHandler.getMemoryHistory),
       Endpoint(
         "countMemoryUse", .init(.post, "/v1/memories/{memoryId}/uses", sdk: "memories.count"),
-        "Records a use of a memory and its result.", .agent, .lane, policy: .write(quota: .disk),
+        "Records a use of a memory and its result.", .agent, .lane,
+        policy: .write(quota: .disk).needing(.memory),
         problems: [.notFound, .notReady, .idempotencyMismatch], MemoryHandler.countMemoryUse),
       Endpoint(
         "supportInsight", .init(.put, "/v1/memories/{memoryId}/support", sdk: "memories.support"),
         "Endorses an insight, or withdraws the endorsement.", .agent, .lane,
-        policy: .write(quota: .disk),
+        policy: .write(quota: .disk).needing(.memory),
         problems: [.notFound, .notReady, .idempotencyMismatch], MemoryHandler.supportInsight),
     ]
 }

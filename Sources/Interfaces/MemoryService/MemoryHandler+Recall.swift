@@ -150,7 +150,7 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "recall", .init(.post, "/v1/memories/recall", sdk: "memories.recall"),
       "Searches memories by keyword and semantic similarity, best match first.", .agent,
-      policy: .read(of: .swarm),
+      policy: .read(of: .swarm).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .overloaded, .storageFailed],
       MemoryHandler.recall)
   ]

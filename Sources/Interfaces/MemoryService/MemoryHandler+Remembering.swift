@@ -101,12 +101,13 @@ extension Endpoint<MemoryHandler> {
   static let remembering: [Endpoint] = [
     Endpoint(
       "remember", .init(.post, "/v1/memories", sdk: "memories.remember", location: "/v1/memories/"),
-      "Stores a memory.", .agent, .lane, policy: .write(quota: .memory),
+      "Stores a memory.", .agent, .lane, policy: .write(quota: .memory).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .limitReached, .idempotencyMismatch],
       MemoryHandler.remember),
     Endpoint(
       "rememberMany", .init(.post, "/v1/memories/batch", sdk: "memories.rememberMany", status: 201),
-      "Stores up to 1,000 memories in one write.", .agent, .lane, policy: .write(quota: .memory),
+      "Stores up to 1,000 memories in one write.", .agent, .lane,
+      policy: .write(quota: .memory).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .limitReached, .idempotencyMismatch],
       MemoryHandler.rememberMany),
   ]

@@ -190,7 +190,7 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "createSpace", .init(.post, "/v1/spaces", sdk: "spaces.create", location: "/v1/spaces/"),
       "Creates a space: a namespace of memories with its own access list and key.", .agent, .lane,
-      policy: .write(quota: .memory).adjusted { policy, request in
+      policy: .write(quota: .memory).needing(.memory).adjusted { policy, request in
         if request.sharesSpace { policy.sessions = .unrestricted }
       },
       problems: [.notReady, .limitReached, .idempotencyMismatch], MemoryHandler.createSpace),
@@ -198,28 +198,29 @@ extension Endpoint<MemoryHandler> {
       "listSpaces", .init(.get, "/v1/spaces", sdk: "spaces.list"),
       "Lists the spaces that the agent owns or was admitted to, and the common space. For the"
         + " operator, lists those whose owner is erased or revoked.", .agentOrOperator,
-      policy: .read(of: .swarm),
+      policy: .read(of: .swarm).needing(.memory),
       problems: [.notReady, .overloaded, .storageFailed], MemoryHandler.listSpaces),
     Endpoint(
       "getSpace", .init(.get, "/v1/spaces/{spaceId}", sdk: "spaces.get"),
-      "Returns a space.", .agent, policy: .read(of: .swarm),
+      "Returns a space.", .agent, policy: .read(of: .swarm).needing(.memory),
       problems: [.notFound, .notReady, .overloaded, .storageFailed],
       MemoryHandler.getSpace),
     Endpoint(
       "putSpace", .init(.put, "/v1/spaces/{spaceId}", sdk: "spaces.put"),
       "Replaces a space's settings.", .agent, .lane,
-      policy: .write(quota: .exempt, sessions: .unrestricted),
+      policy: .write(quota: .exempt, sessions: .unrestricted).needing(.memory),
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch], MemoryHandler.putSpace),
     Endpoint(
       "eraseSpace", .init(.delete, "/v1/spaces/{spaceId}", sdk: "spaces.erase"),
       "Erases a space, as its owner, or as the operator if the owner is erased or revoked. Every"
         + " node destroys its keys and content.", .agentOrOperator, .lane,
-      policy: .write(quota: .exempt, sessions: .unrestricted),
+      policy: .write(quota: .exempt, sessions: .unrestricted).needing(.memory),
       problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseSpace),
     Endpoint(
       "putSpaceReader", .init(.put, "/v1/spaces/{spaceId}/readers/{agentId}", sdk: "spaces.admit"),
       "Grants or revokes an agent's access to a space.", .agent, .lane,
-      policy: .write(quota: .disk, sessions: .unrestricted).adjusted { policy, request in
+      policy: .write(quota: .disk, sessions: .unrestricted).needing(.memory).adjusted {
+        policy, request in
         if request.text("right") == "none" { policy.quota = .exempt }
       },
       problems: [.notFound, .forbidden, .notReady, .idempotencyMismatch],
@@ -227,12 +228,12 @@ extension Endpoint<MemoryHandler> {
     Endpoint(
       "getErasure", .init(.get, "/v1/spaces/{spaceId}/erasure", sdk: "spaces.erasure"),
       "Returns which nodes have confirmed the erasure of a space.", .agentOrOperator,
-      policy: .read(of: .swarm),
+      policy: .read(of: .swarm).needing(.memory),
       problems: [.notFound, .notReady, .overloaded, .storageFailed], MemoryHandler.getErasure),
     Endpoint(
       "eraseMemories", .init(.delete, "/v1/agents/{agentId}/memories", sdk: "memories.eraseAll"),
       "Erases all spaces that an agent owns, with their memories.", .agent, .lane,
-      policy: .write(quota: .exempt, sessions: .unrestricted),
+      policy: .write(quota: .exempt, sessions: .unrestricted).needing(.memory),
       problems: [.notFound, .forbidden, .notReady], MemoryHandler.eraseMemories),
   ]
 }

@@ -18,7 +18,7 @@ extension TypedEndpoint<PanelHandler, ConsultRequest, ConsultationView> {
     Endpoint(
       "consult", .init(.post, "/v1/consultations", sdk: "consultations.create", status: 200),
       "Asks a panel, and returns the consultation when it has ended or the wait is over.", .agent,
-      .lane, policy: .write(quota: .consultation).polled,
+      .lane, policy: .write(quota: .consultation).needing(.ask).polled,
       problems: [.panelBusy, .notFound, .forbidden, .notReady, .idempotencyMismatch], $0)
   }
 }
@@ -31,7 +31,6 @@ extension PanelHandler {
 
   fileprivate func consult(_ input: ConsultRequest) throws(APIProblem) -> Deferred<ConsultationView>
   {
-    try context.require(.ask)
     try requireSigner()
     let opened =
       if let (request, text) = try signedRequest() {
@@ -123,7 +122,7 @@ extension PanelHandler {
   }
 
   private func derivedID(_ purpose: String, _ bytes: [UInt8]) -> ConsultationID {
-    let id: ConsultationID = keyedHash(purpose, bytes)
+    let id = marked(keyedHash(purpose, bytes))
     return subjectID?(id) ?? id
   }
 
@@ -206,7 +205,7 @@ extension PanelHandler {
       }
       if !joins, existing.request.prompt != request.prompt, !context.isDisconnected() {
         var sample = request
-        sample.id = keyedHash("sample", prompt.salt.bytes)
+        sample.id = marked(keyedHash("sample", prompt.salt.bytes))
         return try open(sample, prompt, panel, joins: true)
       }
       return try eraseUnlessRecorded(prompt, in: existing).map { () throws(APIProblem) in

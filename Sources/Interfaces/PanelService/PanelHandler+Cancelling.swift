@@ -14,7 +14,8 @@ extension Endpoint<PanelHandler> {
       .post, "/v1/consultations/{consultationId}/cancel", sdk: "consultations.cancel", status: 200),
     "Ends a consultation and aborts its model calls, as its asker or the panel's owner. One that"
       + " has ended stays as it is.",
-    .agent, .lane, policy: .write(quota: .exempt), problems: [.notFound, .forbidden, .notReady],
+    .agent, .lane, policy: .write(quota: .exempt).needing(.ask),
+    problems: [.notFound, .forbidden, .notReady],
     PanelHandler.cancelConsultation)
 }
 

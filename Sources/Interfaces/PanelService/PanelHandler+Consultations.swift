@@ -61,7 +61,7 @@ extension Endpoint<PanelHandler> {
       "listConsultations",
       .init(.get, "/v1/panels/{panel}/consultations", sdk: "consultations.list"),
       "Lists a panel's consultations, newest first. Pages of up to 20 include the questions.",
-      .openOrBearer, .ledger, policy: .read(of: .swarm).ofPanels,
+      .openOrBearer, .ledger, policy: .read(of: .swarm).needing(.nothing).ofPanels,
       problems: [.notFound, .notReady], PanelHandler.listConsultations),
     Endpoint(
       "resolveConsultation",
@@ -69,14 +69,14 @@ extension Endpoint<PanelHandler> {
         .put, "/v1/consultations/{consultationId}/truth", sdk: "consultations.resolve", status: 200
       ),
       "Declares the ground truth of a decided consultation, as its asker or the panel's owner.",
-      .agent, .lane, policy: .write(quota: .disk),
+      .agent, .lane, policy: .write(quota: .disk).needing(.ask),
       problems: [.notFound, .forbidden, .notFinal, .alreadyResolved, .questionClosed, .notReady],
       PanelHandler.resolveConsultation),
     Endpoint(
       "eraseConsultation",
       .init(.delete, "/v1/consultations/{consultationId}", sdk: "consultations.erase", status: 200),
       "Deletes the texts of a finished consultation, as its asker or the panel's owner.", .agent,
-      .lane, policy: .write(quota: .exempt),
+      .lane, policy: .write(quota: .exempt).needing(.ask),
       problems: [.notFound, .forbidden, .notFinal, .notReady], PanelHandler.eraseConsultation
     ),
   ]
@@ -88,7 +88,7 @@ extension TypedEndpoint<PanelHandler, ConsultationQuery, ConsultationView> {
       "getConsultation",
       .init(.get, "/v1/consultations/{consultationId}", sdk: "consultations.get"),
       "Returns a consultation's progress or result.", .openOrBearer, .ledger,
-      policy: .read(of: .swarm).polled.ofPanels.withoutRoundIfWaiting,
+      policy: .read(of: .swarm).needing(.nothing).polled.ofPanels.withoutRoundIfWaiting,
       problems: [.notFound, .notReady], $0)
   }
 }
@@ -128,7 +128,9 @@ extension PanelHandler {
   /// Whether the caller may read the texts. A member must not learn its rivals' drafts or their
   /// authors early, even if it asks or owns the panel.
   func mayRead(_ consultation: Consultation) -> Bool {
-    guard let reader = context.credentials.agent?.agent else { return false }
+    guard let reader = context.credentials.agent?.agent, isWithinSession(consultation) else {
+      return false
+    }
     return consultation.panel.members.contains(reader)
       ? consultation.end != nil : consultation.isControlled(by: reader)
   }
@@ -253,10 +255,13 @@ extension PanelHandler {
 
   /// Returns the consultation in the path, if the caller controls it.
   func loadControlled(mayBeOpen: Bool = false) throws(APIProblem) -> Deferred<Consultation> {
-    try context.require(.ask)
     return try load().map { consultation throws(APIProblem) in
       guard consultation.isControlled(by: agent.agent) else {
         throw APIProblem(.forbidden, "only the asker or the panel's owner can do this")
+      }
+      guard isWithinSession(consultation) else {
+        throw APIProblem(
+          .forbidden, "this session has not opened the consultation; use the API key")
       }
       guard mayBeOpen || consultation.end != nil else { throw .stillOpen }
       return consultation

@@ -89,7 +89,7 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "putPanel", .init(.put, "/v1/panels/{panel}", sdk: "panels.put"),
       "Creates or replaces a panel. All writes to panels and consultations wait for finality.",
-      .agent, .lane, policy: .write(quota: .panel, sessions: .unrestricted),
+      .agent, .lane, policy: .write(quota: .panel, sessions: .unrestricted).needing(.panels),
       problems: [.forbidden, .notReady, .limitReached, .idempotencyMismatch],
       PanelHandler.putPanel),
     Endpoint(
@@ -103,7 +103,8 @@ extension Endpoint<PanelHandler> {
       "Stops a panel from taking questions. Its history stays, and its owner keeps the name. The"
         + " operator, or a signed swarm's admin, can delete a panel whose owner is erased or"
         + " revoked, which frees the name.",
-      .agentOrOperator, .lane, policy: .write(quota: .exempt, sessions: .unrestricted),
+      .agentOrOperator, .lane,
+      policy: .write(quota: .exempt, sessions: .unrestricted).needing(.panels),
       problems: [.notFound, .forbidden, .notReady], PanelHandler.deletePanel),
   ]
 }
@@ -139,7 +140,6 @@ extension PanelHandler {
   }
 
   fileprivate func putPanel(_ request: PanelRequest) throws(APIProblem) -> Deferred<PanelResponse> {
-    try context.require(.ask)
     guard PanelDefinition.isName(context.pathParameters[0]) else {
       throw APIProblem(
         field: "path.panel", rule: "name",

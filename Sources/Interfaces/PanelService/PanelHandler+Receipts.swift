@@ -56,7 +56,8 @@ extension Endpoint<PanelHandler> {
     .init(.get, "/v1/consultations/{consultationId}/receipt", sdk: "consultations.receipt"),
     "Returns the receipt of a finished consultation, which verify-proof checks and recounts"
       + " offline.",
-    .openOrBearer, .ledger, policy: .read(of: .swarm), problems: [.notFound, .notFinal, .notReady],
+    .openOrBearer, .ledger, policy: .read(of: .swarm).needing(.nothing),
+    problems: [.notFound, .notFinal, .notReady],
     PanelHandler.getReceipt)
 }
 

@@ -33,8 +33,24 @@ extension PanelHandler {
   /// Returns a hash keyed with the caller's secret. It is the same on every node, so a retry writes
   /// the same operation.
   func keyedHash<Kind>(_ purpose: String, _ bytes: [UInt8]) -> Identifier<Kind> {
-    let input = context.credentials.secret.bytes + purpose.utf8 + [0] + bytes
+    // Sessions that may answer share the agent's secret.
+    let session = context.credentials.restrictedSession?.id ?? ""
+    let input = context.credentials.secret.bytes + (session + purpose).utf8 + [0] + bytes
     return Identifier(truncating: Blake2b.hash(input, .panelSecret))
+  }
+
+  /// Returns the ID for a new consultation of the caller. For a session with a list, its second
+  /// half authenticates the first, so that every node recognizes the session's own consultations.
+  func marked(_ id: ConsultationID) -> ConsultationID {
+    guard context.credentials.restrictedSession != nil else { return id }
+    let tag: ConsultationID = keyedHash("session", ConsultationID(high: id.high, low: 0).bytes)
+    return ConsultationID(high: id.high, low: tag.low)
+  }
+
+  /// Whether the caller's credential reaches a consultation of its agent. A session with a list
+  /// reaches only those that it has opened: the agent may serve other users with other sessions.
+  func isWithinSession(_ consultation: Consultation) -> Bool {
+    marked(consultation.request.id) == consultation.request.id
   }
 
   func find(_ id: ConsultationID?) throws(APIProblem) -> Deferred<Consultation?> {

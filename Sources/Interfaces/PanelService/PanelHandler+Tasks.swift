@@ -35,13 +35,13 @@ extension Endpoint<PanelHandler> {
     Endpoint(
       "listTasks", .init(.get, "/v1/panels/{panel}/tasks", sdk: "panels.tasks"),
       "Lists the steps that wait for the calling member, oldest first.", .agent, .ledger,
-      policy: .read(of: .swarm).polled.ofPanels.withoutRoundIfWaiting,
+      policy: .read(of: .swarm).needing(.membership).polled.ofPanels.withoutRoundIfWaiting,
       problems: [.notFound, .forbidden, .notReady], PanelHandler.listTasks),
     Endpoint(
       "getTask",
       .init(.get, "/v1/consultations/{consultationId}/steps/{step}", sdk: "consultations.task"),
       "Returns a member's task: the prompt, and the other drafts without their authors.", .agent,
-      .ledger, policy: .read(of: .swarm).ofPanels.withoutRound,
+      .ledger, policy: .read(of: .swarm).needing(.membership).ofPanels.withoutRound,
       problems: [.notFound, .forbidden, .questionClosed, .alreadySubmitted, .notReady],
       PanelHandler.getTask),
     Endpoint(
@@ -50,7 +50,7 @@ extension Endpoint<PanelHandler> {
         .put, "/v1/consultations/{consultationId}/steps/{step}", sdk: "consultations.contribute",
         status: 200),
       "Submits a member's draft, ballot or pass. Repeating it changes nothing.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.membership),
       problems: [.notFound, .forbidden, .questionClosed, .alreadySubmitted, .notReady],
       PanelHandler.contribute),
   ]

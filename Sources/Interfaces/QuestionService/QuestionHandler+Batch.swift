@@ -125,7 +125,6 @@ struct BatchResult: DescribedObject {
 extension QuestionHandler {
   func answerMany(_ request: AnswersRequest) throws(APIProblem) -> Deferred<BatchResult> {
     guard try context.agentID() == agent.agent else { throw agentMismatch }
-    try context.require(.answer)
     let (items, suspects) = read(request.answers)
     guard items.contains(where: \.isNotFound) else { return try answer(items, suspects, request) }
     return try shared.catchUp(context).then { () throws(APIProblem) in

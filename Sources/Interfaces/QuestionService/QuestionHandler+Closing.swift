@@ -15,7 +15,7 @@ extension Endpoint<QuestionHandler> {
       "closeQuestion", .init(.post, "/v1/questions/{questionId}/close", sdk: "questions.close"),
       "Closes a question before its deadline. Only the asker or the operator can close it. By"
         + " default, waits for the final outcome.", .agentOrOperator, .lane,
-      policy: .write(quota: .exempt),
+      policy: .write(quota: .exempt, sessions: .unrestricted).needing(.ask),
       problems: [.notFound, .forbidden, .questionClosed, .idempotencyMismatch, .notReady],
       QuestionHandler.close),
     Endpoint(
@@ -23,7 +23,7 @@ extension Endpoint<QuestionHandler> {
       .init(.post, "/v1/questions/{questionId}/resolve", sdk: "questions.resolve"),
       "Declares or corrects a question's ground truth. Requires the resolve capability.", .agent,
       .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.resolve),
       problems: [
         .notFound, .forbidden, .questionClosed, .alreadyResolved, .idempotencyMismatch, .notReady,
       ],
@@ -105,7 +105,6 @@ extension QuestionHandler {
     MergedResponse<ClosedQuestion, WriteReceipt>
   > {
     let closer = context.credentials.agent?.agent
-    if closer != nil { try context.require(.ask) }
     guard closer == nil || closer == summary.asker else {
       throw APIProblem(
         .forbidden, "only the asker \(summary.asker) or the operator can close this question")
@@ -176,7 +175,6 @@ extension QuestionHandler {
   fileprivate func resolveAfterCatchingUp(
     _ request: ResolutionRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
-    try context.require(.resolve)
     return try shared.catchUp(context).then { () throws(APIProblem) in try resolve(request) }
   }
 

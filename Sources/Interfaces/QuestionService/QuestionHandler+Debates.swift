@@ -20,16 +20,17 @@ extension Endpoint<QuestionHandler> {
       "criticizeAnswer",
       .init(.post, "/v1/questions/{questionId}/critiques", sdk: "debate.criticize"),
       "Submits a critique of an answer, once per answer and debate round.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.answer),
       problems: debateProblems, QuestionHandler.criticize),
     Endpoint(
       "reviseAnswer", .init(.post, "/v1/questions/{questionId}/revisions", sdk: "debate.revise"),
       "Submits a revised answer, once per debate round.", .agent, .lane,
-      policy: .write(quota: .disk), problems: debateProblems,
+      policy: .write(quota: .disk).needing(.answer), problems: debateProblems,
       QuestionHandler.revise),
     Endpoint(
       "voteForAnswer", .init(.post, "/v1/questions/{questionId}/votes", sdk: "debate.vote"),
-      "Votes for an answer, once per debate round.", .agent, .lane, policy: .write(quota: .disk),
+      "Votes for an answer, once per debate round.", .agent, .lane,
+      policy: .write(quota: .disk).needing(.answer),
       problems: debateProblems,
       QuestionHandler.vote),
   ]
@@ -97,7 +98,6 @@ extension QuestionHandler {
     _ make: @escaping (QuestionHandler, QuestionSummary, UInt8) throws(APIProblem) -> DebateMessage
   ) throws(APIProblem) -> DebateResponse {
     let summary = try questions.load(for: context)
-    try context.require(.answer)
     let now = backend.wallMilliseconds
     let lifecycle = questions.presumedLifecycle(of: summary, at: now)
     let debate = lifecycle.phase == .debating ? lifecycle : nil

@@ -12,7 +12,8 @@ extension Endpoint<QuestionHandler> {
   static let questionBatch = Endpoint(
     "postQuestions", .init(.post, "/v1/questions/batch", sdk: "questions.askMany"),
     "Posts several questions, each of which is accepted or refused by itself.", .agent, .lane,
-    policy: .write(quota: .question), problems: [.forbidden, .notReady], QuestionHandler.askMany)
+    policy: .write(quota: .question).needing(.ask), problems: [.forbidden, .notReady],
+    QuestionHandler.askMany)
 }
 
 private struct QuestionBatch: Request {
@@ -116,7 +117,6 @@ extension QuestionHandler {
   fileprivate func askMany(_ request: QuestionBatch) throws(APIProblem) -> Deferred<
     QuestionBatchResult
   > {
-    try context.require(.ask)
     guard context.signed == nil else { throw .statementMismatch }
     let keys = request.questions.compactMap { $0["key"]?.string }
     guard Set(keys).count == keys.count else {

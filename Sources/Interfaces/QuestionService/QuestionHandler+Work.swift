@@ -11,7 +11,7 @@ extension Endpoint<QuestionHandler> {
   static let work = Endpoint(
     "listWork", .init(.get, "/v1/agents/{agentId}/work", sdk: "questions.work"),
     "Lists the answers and debate votes that the calling agent owes, earliest deadline first.",
-    .agent, policy: .read(of: .swarm).polled.small.withoutRoundIfWaiting,
+    .agent, policy: .read(of: .swarm).needing(.answer).polled.small.withoutRoundIfWaiting,
     problems: [.forbidden, .notReady, .overloaded, .storageFailed], QuestionHandler.listWork)
 }
 

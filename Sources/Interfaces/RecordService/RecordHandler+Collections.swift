@@ -11,12 +11,12 @@ extension Endpoint<RecordHandler> {
     TypedEndpoint.defineCollection.erased,
     Endpoint(
       "listCollections", .init(.get, "/v1/collections", sdk: "collections.list"),
-      "Lists collections, ordered by name.", policy: .read(of: .swarm),
+      "Lists collections, ordered by name.", policy: .read(of: .swarm).needing(.state),
       problems: [.overloaded, .storageFailed],
       RecordHandler.listCollections),
     Endpoint(
       "getCollection", .init(.get, "/v1/collections/{collection}", sdk: "collections.get"),
-      "Returns a collection.", policy: .read(of: .swarm),
+      "Returns a collection.", policy: .read(of: .swarm).needing(.state),
       problems: [.notFound, .overloaded, .storageFailed],
       RecordHandler.getCollection),
   ]
@@ -32,7 +32,7 @@ extension TypedEndpoint<
         .put, "/v1/collections/{collection}", sdk: "collections.define",
         location: "/v1/collections/"),
       "Creates a collection of records (CRDTs) with a permanent conflict policy.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.state),
       problems: [.collectionExists], $0)
   }
 }

@@ -12,7 +12,8 @@ extension Endpoint<RecordHandler> {
     Endpoint(
       "listConflicts", .init(.get, "/v1/conflicts", sdk: "records.conflicts"),
       "Lists open or resolved write conflicts, newest first. Pages can be short; continue while"
-        + " next is present.", policy: .read(of: .swarm), problems: [.overloaded, .storageFailed],
+        + " next is present.", policy: .read(of: .swarm).needing(.state),
+      problems: [.overloaded, .storageFailed],
       RecordHandler.listConflicts)
   ]
 }

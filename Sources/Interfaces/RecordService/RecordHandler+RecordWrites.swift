@@ -13,25 +13,26 @@ extension Endpoint<RecordHandler> {
     Endpoint(
       "addToCounter", .init(.post, "/v1/records/{collection}/{key}/counter", sdk: "records.add"),
       "Adds a positive or negative amount to a counter.", .agent, .lane,
-      policy: .write(quota: .record),
+      policy: .write(quota: .record).needing(.state),
       problems: [.notFound, .wrongPolicy, .idempotencyMismatch], RecordHandler.addToCounter),
     Endpoint(
       "changeSet", .init(.post, "/v1/records/{collection}/{key}/set", sdk: "records.change"),
       "Adds an element to a set, or removes the additions of it that this node has seen.", .agent,
       .lane,
-      policy: .write(quota: .record).adjusted { policy, request in
+      policy: .write(quota: .record).needing(.state).adjusted { policy, request in
         if request["add"] == nil { policy.quota = .exempt }
       },
       problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       RecordHandler.changeSet),
     Endpoint(
       "getRecord", .init(.get, "/v1/records/{collection}/{key}", sdk: "records.get"),
-      "Returns a record, merged according to its collection's policy.", policy: .read(of: .swarm),
+      "Returns a record, merged according to its collection's policy.",
+      policy: .read(of: .swarm).needing(.state),
       problems: [.notFound, .overloaded, .storageFailed], RecordHandler.getRecord),
     Endpoint(
       "listRecords", .init(.get, "/v1/records/{collection}", sdk: "records.list"),
       "Lists a collection's records, ordered by key. Pages can be short; continue while next is"
-        + " present.", policy: .read(of: .swarm),
+        + " present.", policy: .read(of: .swarm).needing(.state),
       problems: [.notFound, .overloaded, .storageFailed], RecordHandler.listRecords
     ),
   ]
@@ -43,7 +44,7 @@ extension TypedEndpoint<
   package static let deleteRecord = TypedEndpoint(RecordHandler.deleteRecord) {
     Endpoint(
       "deleteRecord", .init(.delete, "/v1/records/{collection}/{key}", sdk: "records.delete"),
-      "Deletes a record.", .agent, .lane, policy: .write(quota: .exempt),
+      "Deletes a record.", .agent, .lane, policy: .write(quota: .exempt).needing(.state),
       problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       $0)
   }
@@ -53,7 +54,7 @@ extension TypedEndpoint<RecordHandler, PutRequest, MergedResponse<WrittenRecord,
   package static let putRecord = TypedEndpoint(RecordHandler.putRecord) {
     Endpoint(
       "putRecord", .init(.put, "/v1/records/{collection}/{key}", sdk: "records.put"),
-      "Writes a record's value.", .agent, .lane, policy: .write(quota: .record),
+      "Writes a record's value.", .agent, .lane, policy: .write(quota: .record).needing(.state),
       problems: [.notFound, .wrongPolicy, .recordFull, .idempotencyMismatch],
       $0)
   }

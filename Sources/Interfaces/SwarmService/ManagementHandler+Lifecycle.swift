@@ -57,7 +57,7 @@ extension Endpoint<ManagementHandler> {
     Endpoint(
       "getSwarmGenesis", .init(.get, "/v1/swarms/{swarm}/genesis", sdk: "swarms.genesis"),
       "Returns the document against which a swarm's proofs and backups are verified.",
-      .agentOrOperator, .control, policy: .read(of: .node, scope: .management),
+      .agentOrOperator, .control, policy: .read(of: .node, scope: .management).needing(.nothing),
       problems: [.unknownSwarm], ManagementHandler.genesis),
   ]
 }

@@ -68,7 +68,7 @@ extension QueueHandler {
   func claimableKinds() throws(APIProblem) -> [PeeringKind] {
     let caller = context.credentials
     if caller.isOperator { return [.share, .notify] }
-    guard !caller.capabilities.isEmpty else {
+    guard !caller.isReadOnly else {
       throw APIProblem(.forbidden, "an agent without capabilities can only read")
     }
     return caller.capabilities.contains(.ask) ? [.handoff, .notify] : [.notify]

@@ -91,11 +91,12 @@ extension SwarmExchange {
     let collection = try MessageBody.read(message.spec).collection
     guard let writer = agent.flatMap(shared.backend.agent),
       !shared.backend.isSuspended(writer.agent), shared.backend.canAct(writer.agent),
-      !writer.capabilities.contains(.readOnly)
+      writer.grantedCapabilities.contains(.state)
     else {
       throw APIProblem(
         .notReady,
-        "the peering's agent is not registered in the target, or is suspended or read-only",
+        "the peering's agent is not registered in the target, is suspended, or lacks the state"
+          + " capability",
         retryAfterSeconds: 1)
     }
     let caller = Credentials(agent: writer)

@@ -104,7 +104,7 @@ enum ManualPage {
             "SWARMORACLE_TOKEN", "The agent or operator token, used when --token-file is not given."
           ),
           ("SWARMORACLE_SIGNING_KEY", "The key file for a signed swarm, used in place of a token."),
-          ("OPENAI_API_KEY", "The LLM API key for agent run, used when --key-file is not given."),
+          ("OPENAI_API_KEY", "The API key that agent run and panel up send to api.openai.com."),
           (
             "TMPDIR",
             "Directory for the temporary clusters of demo, drills and benchmarks. Defaults to /tmp."

@@ -26,7 +26,10 @@ extension SignedCall {
     }
     let names = body.texts("capabilities")
     var capabilities = Capabilities(
-      [("ask", .ask), ("answer", .answer), ("resolve", Capabilities.resolve)].filter {
+      [
+        ("ask", .ask), ("answer", .answer), ("resolve", Capabilities.resolve), ("memory", .memory),
+        ("state", .state),
+      ].filter {
         names.contains($0.0)
       }.map(\.1))
     if capabilities.isEmpty, body["capabilities"] != [] { capabilities = [.ask, .answer] }

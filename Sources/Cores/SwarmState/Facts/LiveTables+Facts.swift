@@ -19,6 +19,7 @@ extension LiveTables {
     install(
       AgentEntry.Registration(
         name: registration.name, capabilities: registration.capabilities,
+        grantedCapabilities: registration.grantedCapabilities,
         tokenDigest: registration.tokenDigest, stamp: compact, rowDigest: row.digest),
       as: index)
     rows.append(row)

@@ -218,7 +218,7 @@ extension LiveTables {
     visibleRegistration(of: index).map {
       AgentSummary(
         agent: agents[Int(index)].agent, name: $0.name, capabilities: $0.capabilities,
-        stamp: lanes.expand($0.stamp))
+        grantedCapabilities: $0.grantedCapabilities, stamp: lanes.expand($0.stamp))
     }
   }
 

@@ -27,6 +27,7 @@ struct AgentEntry {
   struct Registration {
     let name: String
     let capabilities: Capabilities
+    let grantedCapabilities: Capabilities
     let tokenDigest: Digest
     let stamp: CompactStamp
     let rowDigest: Digest

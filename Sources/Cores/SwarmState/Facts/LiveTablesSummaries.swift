@@ -6,14 +6,21 @@ package import Records
 package struct AgentSummary: Hashable, Sendable {
   package let agent: AgentID
   package let name: String
+  /// The list of its registration.
   package let capabilities: Capabilities
+  /// The list, and what it implies.
+  package let grantedCapabilities: Capabilities
   /// The operation that registered it.
   package let stamp: OperationStamp
 
-  package init(agent: AgentID, name: String, capabilities: Capabilities, stamp: OperationStamp) {
+  package init(
+    agent: AgentID, name: String, capabilities: Capabilities, grantedCapabilities: Capabilities,
+    stamp: OperationStamp
+  ) {
     self.agent = agent
     self.name = name
     self.capabilities = capabilities
+    self.grantedCapabilities = grantedCapabilities
     self.stamp = stamp
   }
 }

@@ -41,6 +41,7 @@ package struct AgentRow: LiveRow {
   func entry(_ stamp: CompactStamp, _ digest: Digest) -> AgentEntry.Registration {
     AgentEntry.Registration(
       name: registration.name, capabilities: registration.capabilities,
+      grantedCapabilities: registration.grantedCapabilities,
       tokenDigest: registration.tokenDigest, stamp: stamp, rowDigest: digest,
       isErased: registration.isErased)
   }

@@ -188,8 +188,7 @@ final class RPCSession: WebSocketSession {
     let service = api.service
     let isValid = service.access.refusal(of: credentials) == nil
     let isAllowed = subscriptions.allSatisfy { topic, subscription in
-      guard case .agent = topic, subscription.credentials.agent?.agent != credentials.agent?.agent
-      else {
+      guard case .agent = topic, !credentials.covers(subscription.credentials) else {
         return isValid
       }
       return service.access.refusal(of: subscription.credentials) == nil

@@ -26,7 +26,7 @@ extension Route {
     .get, "/v1/events",
     ServiceEndpoint(
       ofProtocol: "followRooms", "Streams the events of the given topics as server-sent events.",
-      .openOrBearer, policy: .read(of: .swarm, scope: .host),
+      .openOrBearer, policy: .read(of: .swarm, scope: .host).needing(.nothing),
       query: [
         FieldRule(
           "rooms", .token(1...8_192), isRequired: true,
@@ -47,7 +47,7 @@ extension Route {
     ServiceEndpoint(
       ofProtocol: "followAgent",
       "Streams questions for an agent, and answers to its own, as server-sent events.",
-      .agentOrOperator, policy: .read(of: .swarm, scope: .host),
+      .agentOrOperator, policy: .read(of: .swarm, scope: .host).needing(.nothing),
       query: [after],
       problems: [.forbidden, .overloaded]), .events(.agent))
 }

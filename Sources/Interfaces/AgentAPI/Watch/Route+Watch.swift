@@ -32,7 +32,7 @@ extension Route {
     .get, "/v1/watch",
     ServiceEndpoint(
       ofProtocol: "watch", "Streams changes to keys, locks and leases as server-sent events.",
-      .agentOrOperator, policy: .read(of: .node, scope: .host),
+      .agentOrOperator, policy: .read(of: .node, scope: .host).needing(.state),
       query: [
         FieldRule(
           "prefix", .bytes(0...ControlLimits.nameBytes.upperBound),

@@ -37,9 +37,42 @@ package final class Credentials: Sendable {
     self.token = token
   }
 
+  /// The session, if it was created with a list of capabilities.
+  package var restrictedSession: SessionToken? {
+    guard let session, let agent else { return nil }
+    // The sessions of early releases show a restriction only by a shorter list.
+    let hasWholeList = session.capabilities.isSuperset(of: agent.capabilities.intersection(.all))
+    return session.isRestricted || !hasWholeList ? session : nil
+  }
+
   /// The agent's capabilities, restricted to those of the session.
   package var capabilities: Capabilities {
-    (agent?.capabilities ?? []).intersection(session?.capabilities ?? .all)
+    let granted = agent?.grantedCapabilities ?? []
+    return restrictedSession.map { granted.intersection($0.capabilities) } ?? granted
+  }
+
+  /// Whether the caller is an agent without capabilities, which reads everything and writes
+  /// nothing.
+  package var isReadOnly: Bool {
+    agent.map { $0.capabilities.isDisjoint(with: [.all, .storage]) } ?? false
+  }
+
+  /// Whether the caller has nothing but its capabilities and public data: it is a session with a
+  /// list, or an agent that lacks `memory` or `state`, such as a panel's.
+  package var isLimited: Bool {
+    guard agent != nil else { return false }
+    return restrictedSession != nil || !(isReadOnly || capabilities.isSuperset(of: .storage))
+  }
+
+  /// Whether the caller may read the data that a capability covers.
+  package func mayRead(_ capability: Capabilities) -> Bool {
+    !isLimited || capabilities.isSuperset(of: capability)
+  }
+
+  /// Whether the caller is the same agent as another, and may do at least as much.
+  package func covers(_ other: Credentials) -> Bool {
+    agent?.agent == other.agent?.agent
+      && (!isLimited || other.isLimited && capabilities.isSuperset(of: other.capabilities))
   }
 
   /// Returns the salt of the agent's commitment for a question. It is the same on every node and
@@ -55,23 +88,30 @@ extension RequestContext {
     let missingCapabilities = capabilities.subtracting(credentials.capabilities)
     guard !missingCapabilities.isEmpty else { return }
     let names = CapabilityNames.names(of: missingCapabilities).joined(separator: ", ")
-    guard agent.capabilities.isSuperset(of: missingCapabilities) else {
+    guard agent.grantedCapabilities.isSuperset(of: missingCapabilities) else {
       throw APIProblem(
         .forbidden,
-        "agent \(agent.agent) lacks the \(names) capability; capabilities are fixed at"
-          + " registration")
+        "agent \(agent.agent) lacks the \(names) capability, and capabilities are fixed;"
+          + " register an agent that has it: swarmoracle agent register --name NAME"
+          + CapabilityNames.names(of: capabilities).map { " --capability \($0)" }.joined())
     }
     throw APIProblem(
       .forbidden,
       "the session lacks the \(names) capability, which agent \(agent.agent) has; use its API"
-        + " key, or create another session")
+        + " key, or list the capability in POST /v1/sessions")
+  }
+
+  /// Throws unless the caller may read the data that a capability covers.
+  package func requireReading(_ capability: Capabilities) throws(APIProblem) {
+    if credentials.isLimited { try require(capability) }
   }
 }
 
 /// The names of capabilities in the API.
 package enum CapabilityNames {
   package static let all: [(name: String, capability: Capabilities)] = [
-    ("ask", .ask), ("answer", .answer), ("resolve", .resolve),
+    ("ask", .ask), ("answer", .answer), ("resolve", .resolve), ("memory", .memory),
+    ("state", .state),
   ]
 
   /// Returns the names of a set, in a fixed order.

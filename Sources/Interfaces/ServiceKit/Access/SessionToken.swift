@@ -87,12 +87,23 @@ package struct SessionToken: Hashable, Sendable {
 // MARK: - Encoding
 
 extension SessionToken {
-  /// Returns the token, signed with the issuer's key.
-  package func text(in cluster: ClusterID, signedWith key: SigningKey) -> String {
+  /// The first protocol version whose nodes all confine a session to its list.
+  private static let confiningVersion: UInt16 = 10
+  /// The critical extension (RFC 7515 section 4.1.11) that makes earlier nodes reject a token.
+  private static let confinement = "restricted"
+
+  /// Returns the token, signed with the issuer's key. `version` is the active protocol version.
+  package func text(
+    in cluster: ClusterID, under version: UInt16 = ProtocolVersion.latest,
+    signedWith key: SigningKey
+  ) -> String {
     precondition(key.publicKey == issuer.key, "\(issuer) does not sign with its own key")
-    let header: JSONValue = [
+    var header: JSONValue = [
       "alg": "EdDSA", "kid": .string(issuer.key.hexadecimal), "typ": "JWT",
     ]
+    if isRestricted, version < Self.confiningVersion {
+      header = header.merging(["crit": .strings([Self.confinement]), "restricted": .bool(true)])
+    }
     var claims = [
       JSONMember(key: "iss", value: .string(SessionToken.issuer(in: cluster))),
       JSONMember(key: "sub", value: .string(agent.description)),
@@ -122,9 +133,9 @@ extension SessionToken {
     signedBy isMember: (NodeID) -> Bool
   ) {
     let parts = token.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
-    // No critical extension (`crit`) is supported.
     guard parts.count == 3, let header = SessionToken.object(parts[0]),
-      header["alg"]?.string == "EdDSA", header["crit"] == nil,
+      header["alg"]?.string == "EdDSA",
+      [nil, JSONValue.strings([Self.confinement])].contains(header["crit"]),
       let key = header["kid"]?.string.flatMap({ Digest(hexadecimal: $0) }),
       isMember(NodeID(key: key)),
       let signature = SessionToken.bytes(parts[2]).flatMap({ Signature($0) }),

@@ -217,6 +217,16 @@ extension Endpoint {
   /// Whether it changes replicated state, which a read-only node refuses.
   package var isWrite: Bool { kind == .lane || kind == .command }
 
+  /// Returns the need of a request with a resolved policy. An endpoint that declares none is closed
+  /// to limited credentials, unless it serves callers without a token.
+  package func need(under policy: EndpointPolicy) -> EndpointPolicy.Need {
+    if let need = policy.need { return need }
+    switch access {
+    case .always, .open, .openOrOperator: return .nothing
+    case .openOrAgent, .openOrBearer, .agent, .agentOrOperator, .operator_: return .unlimited
+    }
+  }
+
   /// Whether its requests need a majority of the swarm's voters unless they are `local`.
   package var needsQuorum: Bool { binding != nil && policy.needsQuorum(as: kind) }
 

@@ -1,3 +1,5 @@
+package import Operations
+
 /// The conditions under which an endpoint runs. `RequestPipeline` enforces them for all protocols.
 package struct EndpointPolicy: Sendable {
   /// The nodes that serve a request.
@@ -15,7 +17,28 @@ package struct EndpointPolicy: Sendable {
     case cluster
   }
 
-  /// The right that an agent needs, beside the capabilities that the handler requires.
+  /// The condition under which an endpoint admits a limited credential: a session with a list of
+  /// capabilities, or an agent that lacks `memory` or `state`.
+  package enum Need: Equatable, Sendable {
+    /// None: the data is public, or the request concerns the caller's own credentials.
+    case nothing
+    /// These capabilities. A write needs them of every agent, limited or not.
+    case capabilities(Capabilities)
+    /// A place in a panel, which the handler checks. A session must also list `answer`.
+    case membership
+    /// A credential that is not limited.
+    case unlimited
+
+    package static let ask = capabilities(.ask)
+    package static let answer = capabilities(.answer)
+    package static let resolve = capabilities(.resolve)
+    package static let memory = capabilities(.memory)
+    package static let state = capabilities(.state)
+    /// A panel has a space for its texts.
+    package static let panels = capabilities([.ask, .memory])
+  }
+
+  /// The right that an agent needs, beside its capabilities.
   package enum Right: Sendable {
     /// Every agent has it. It includes managing the agent's own credentials.
     case read
@@ -26,7 +49,7 @@ package struct EndpointPolicy: Sendable {
   /// The sessions that may call an endpoint in place of the API key.
   package enum Sessions: Sendable {
     case all
-    /// Only unrestricted sessions: used for erasing and sharing, whose effects outlast the session.
+    /// Only sessions without a list, because the effect reaches beyond the session's own work.
     case unrestricted
     case none
   }
@@ -78,6 +101,8 @@ package struct EndpointPolicy: Sendable {
 
   package let scope: Scope
   package let right: Right
+  /// `nil` if it is not declared; see `Endpoint.need(under:)`.
+  package var need: Need?
   package var sessions: Sessions
   package var quota: Quota
   package let availability: Availability
@@ -140,6 +165,9 @@ package struct EndpointPolicy: Sendable {
   /// The policy of a command that every protocol version has, and that a cluster below the floor
   /// needs to regain the quorum that raises its version.
   package var underAnyVersion: Self { since(0) }
+
+  /// Admits the limited credentials that meet a condition.
+  package func needing(_ need: Need) -> Self { with { $0.need = need } }
 
   /// Rejects every request until a protocol version is active.
   package func since(_ version: UInt16) -> Self { with { $0.minimumVersion = version } }

@@ -22,6 +22,10 @@ enum AgentCommands {
       Generates the token and prints it once, or writes it to the file named by --save.
       Only --name is required. Pass the operator token with --token-file to grant the
       resolve capability, or if the cluster setting registration is operator.
+
+      The capabilities are ask, answer, resolve, memory (memories and spaces) and state
+      (keys, leases, locks and records). An agent has both of the last two, unless you name
+      one of them.
       """,
     options: common + [
       consistencyOption,
@@ -30,8 +34,8 @@ enum AgentCommands {
       .value("platform", "WORD", "its framework, such as langchain (default: custom)"),
       .value(
         "capability", "WORD",
-        choices: ["ask", "answer", "resolve"] + categories,
-        "ask, answer, resolve or a category; may be repeated (default: ask and answer)"),
+        choices: ["ask", "answer", "resolve", "memory", "state"] + categories,
+        "a capability or a category; may be repeated (default: ask and answer)"),
       .flag("read-only", "an agent that can only read, such as a dashboard"),
       .flag("exporter", "a read-only agent for export --name NAME; needs the operator token"),
       .flag("custodial", "in a signed swarm, let nodes sign for it; it gets a plain token"),

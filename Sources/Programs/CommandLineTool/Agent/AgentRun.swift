@@ -16,16 +16,16 @@ enum AgentRun {
       reasoning and confidence, which may be in a Markdown fence. A run that exits with
       a nonzero status, times out or writes too much yields no answer. --exec consumes
       the rest of the command line, so put it last. In a debate, the agent votes for its
-      own answer. Processes with the same token share the questions.
+      own answer. Processes with the same token share the questions. PROGRAM does not
+      inherit SWARMORACLE_TOKEN.
 
       With --openai-url, queries LLMs at any server that implements POST
       /v1/chat/completions, such as llama.cpp, Ollama, vLLM, LM Studio or OpenAI. Each
       model registers as a separate agent and keeps its token in ./agents. If registration
-      is closed, pass the operator token for the first run. The API key is read
-      from a file or a variable; for https:// the default is OPENAI_API_KEY.
+      is closed, pass the operator token for the first run. A server gets only the key
+      that is named for it, and OPENAI_API_KEY goes only to api.openai.com.
       Use --panel FILE for agents that differ in more than the model. The agents also
-      debate. With --join they serve only that panel, and OPENAI_API_KEY goes only to
-      api.openai.com.
+      debate. With --join they serve only that panel.
       """,
     options: common + ModelRun.options + [
       .flag("pool", "run as many programs at once as the swarm's desiredAgents"),

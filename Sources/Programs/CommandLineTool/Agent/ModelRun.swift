@@ -25,7 +25,6 @@ struct ModelRun {
     .value("tokens-per-day", "N", "budget of each agent, input and output (default: unlimited)"),
     .value("join", "NAME", "serve this panel, once its owner lists the agents"),
   ]
-  static let summary = "Asks a language model."
   private static let requestsMax = 1_024
   /// The pauses of a panel's provider that hangs. Each probe can cost an asker a whole step.
   private static let hangBackoff = ModelRetryPolicy(
@@ -55,7 +54,7 @@ struct ModelRun {
         "--token-file identifies one agent, but \(count) would run; omit it so that each "
           + "registers itself")
     }
-    let members = try ModelRun.members(of: file, arguments, isPanel: panelName != nil, console)
+    let members = try ModelRun.members(of: file, arguments, isPanel: panelName != nil)
     var breakers: [ChatModel.Source: ModelBreaker] = [:]
     agents = try members.map { member in
       let breaker =
@@ -102,7 +101,7 @@ struct ModelRun {
   // MARK: Argument parsing
 
   static func members(
-    of file: PanelFile, _ arguments: ArgumentList, isPanel: Bool, _ console: Console
+    of file: PanelFile, _ arguments: ArgumentList, isPanel: Bool
   ) throws -> [Member] {
     let count = file.entries.map(\.count).reduce(0, +)
     let concurrency = try concurrency(arguments, isPanel: isPanel)
@@ -112,19 +111,10 @@ struct ModelRun {
           + "\(PanelEntry.agentsMax) agents and \(requestsMax) requests in total")
     }
     var names = AgentNames()
-    var warnedServers: Set<ChatAddress> = []
     return try file.entries.flatMap { entry in
       let model = try model(entry, arguments, isPanel: isPanel)
-      let source = model.source
-      if entry.key == .standard, source.key != nil, !source.address.isOpenAI,
-        warnedServers.insert(source.address).inserted
-      {
-        console.error(
-          "warning: sending \(ModelKey.standardVariable) to \(source.address), which is not OpenAI;"
-            + " unset it, or name this server's key with --key-variable or --key-file")
-      }
       return (0..<entry.count).map { _ in
-        let (name, file) = names.next(entry.name, model: source.model)
+        let (name, file) = names.next(entry.name, model: model.source.model)
         return Member(name: name, file: file, model: model, entry: entry)
       }
     }
@@ -199,8 +189,7 @@ struct ModelRun {
     {
       throw UsageError("the key header is '\(header)': expected a header name, such as api-key")
     }
-    let isWithheld = isPanel && entry.key == .standard && !address.isOpenAI
-    let key = try isWithheld ? nil : entry.key.read(for: address)
+    let key = try entry.key.read(for: address)
     var model = ChatModel(ChatModel.Source(address: address, model: String(name), key: key))
     model.keyHeader = entry.keyHeader?.lowercased() == "authorization" ? nil : entry.keyHeader
     if isPanel {
@@ -240,12 +229,11 @@ struct ModelRun {
       clientSettings = try AgentRun.clientSettings(
         arguments, token: token, tokenFile: arguments.value("token-file"), console)
     } else {
-      // Commit-reveal questions wait for every agent with the `answer` capability, so panel
-      // members, which never answer them, do not get it.
-      let (identity, isNew) = try ProgramKit.AgentRegistration(
-        member.name, summary, isPanel ? "ask" : "answer"
-      )
-      .keeping(tokenIn: stem + ".token")
+      let profile =
+        isPanel
+        ? ProgramKit.AgentRegistration(member.name, as: .member)
+        : ProgramKit.AgentRegistration(member.name, "Asks a language model.", "answer")
+      let (identity, isNew) = try profile.keeping(tokenIn: stem + ".token")
       clientSettings = try AgentRun.clientSettings(
         arguments, token: identity.token, tokenFile: stem + ".token", console)
       registration = identity

@@ -159,26 +159,33 @@ struct PanelCalibration: Sendable {
       let opened = try client.consult(request, key: "\(key)-\(attempt)")
       let view = try client.awaitConsultation(opened)
       let isResolved = view["correct"] != nil
-      if isResolved, let truth = view["truth"]?.string, !question.truths.contains(truth) {
-        let warning = "line \(question.line): the truth stays '\(truth)'"
-        console.error(ScreenText.sanitized("warning: \(warning); to change it, use --restart"))
-      }
-      if isResolved { return false }
-      if Self.isGradable(view) {
-        let aliases = Array(question.truths.dropFirst())
-        let truth = JSONValue.present([
-          "value": .string(question.truths[0]),
-          "aliases": aliases.isEmpty ? nil : .strings(aliases),
-        ])
-        _ = try client.send(
-          "PUT", "/v1/consultations/\(try view.id(of: "the consultation"))/truth", truth,
-          retryPolicy: .standard(milliseconds: 15_000))
-        return true
+      let hasSameTruth = view["truth"]?.string.map(question.truths.contains) ?? true
+      if isResolved, hasSameTruth { return false }
+      if isResolved || Self.isGradable(view) {
+        try declareTruth(of: question, in: view, client)
+        return !isResolved
       }
       // A consultation that had already ended is an earlier run's failure.
       guard opened["receipt"] != nil else { throw WorkFailure(view["summary"]?.string ?? "") }
     }
     throw WorkFailure("it has failed \(Self.attemptsMax) times")
+  }
+
+  /// Only the node knows whether an earlier truth differs by more than its spelling.
+  private func declareTruth(
+    of question: CalibrationFile.Question, in view: JSONValue, _ client: APIClient
+  ) throws {
+    let aliases = Array(question.truths.dropFirst())
+    let truth = JSONValue.present([
+      "value": .string(question.truths[0]), "aliases": aliases.isEmpty ? nil : .strings(aliases),
+    ])
+    do {
+      _ = try client.send(
+        "PUT", "/v1/consultations/\(try view.id(of: "the consultation"))/truth", truth,
+        retryPolicy: .standard(milliseconds: 15_000))
+    } catch let refusal as APIRefusal where refusal.kind == "already-resolved" {
+      throw WorkFailure("the panel has learned another truth; to change it, add --restart")
+    }
   }
 
   /// An outage must not count as a wrong answer.

@@ -83,7 +83,7 @@ struct PanelUp {
       arguments.value("name") ?? file.name ?? PanelDefinition.defaultName,
       in: arguments.value("dir") ?? LocalCluster.defaultDirectory,
       swarm: arguments.swarm ?? (arguments.has("signed") ? PanelHome.signedSwarm : nil))
-    members = try ModelRun.members(of: file, arguments, isPanel: true, console)
+    members = try ModelRun.members(of: file, arguments, isPanel: true)
     for option in ["member", "asker"] {
       if let text = arguments.values(option).first(where: { AgentID(text: $0) == nil }) {
         throw UsageError(
@@ -214,13 +214,13 @@ struct PanelUp {
     }
     let prefix = home.name.prefix(40)
     let owner = try ensureAgent(
-      "\(prefix) owner", "Defines a panel.", home.ownerFile, nodes, credentials)
+      "\(prefix) owner", .owner, home.ownerFile, nodes, credentials)
     let askers = try ([home.keyFile] + (isSigned ? [home.askerFile] : [])).map {
-      try ensureAgent("\(prefix) asker", "Asks a panel.", $0, nodes, credentials).id
+      try ensureAgent("\(prefix) asker", .asker, $0, nodes, credentials).id
     }
     let ids = try members.map {
       try ensureAgent(
-        $0.name, ModelRun.summary, "\(home.path)/members/\($0.file).token", nodes, credentials
+        $0.name, .member, "\(home.path)/members/\($0.file).token", nodes, credentials
       ).id
     }
     let body = procedure.merging([
@@ -256,12 +256,12 @@ struct PanelUp {
 
   /// Returns the agent whose key is in a file, and registers it if necessary.
   private func ensureAgent(
-    _ name: String, _ summary: String, _ path: String, _ nodes: [String],
+    _ name: String, _ role: PanelRole, _ path: String, _ nodes: [String],
     _ credentials: APICredentials
   ) throws -> (id: String, client: APIClient) {
     let retries = RetryPolicy.standard(milliseconds: 15_000)
     let registrar = credentials.client(nodes, retryPolicy: retries)
-    var registration = ProgramKit.AgentRegistration(name, summary, "ask")
+    var registration = ProgramKit.AgentRegistration(name, as: role)
     // OpenAI clients cannot sign.
     registration.isCustodial = path == home.keyFile && registrar.agentKey != nil
     let agent = try registration.keyed(by: registrar).keeping(tokenIn: path)
@@ -288,7 +288,7 @@ struct PanelUp {
       // is worth keeping for a cluster that was recreated.
       if path != home.keyFile {
         try Files.remove(path)
-        return try ensureAgent(name, summary, path, nodes, credentials)
+        return try ensureAgent(name, role, path, nodes, credentials)
       }
     } catch let refusal as APIRefusal where refusal.status == 403 {
       throw WorkFailure("\(refusal.detail); to register a new \(name), delete \(path)")
@@ -312,10 +312,12 @@ struct PanelUp {
       + (credentials.authorityFile.map { ["--ca-file=\($0)"] } ?? [])
     try Files.replace(home.logFile, with: [], mode: 0o600)
     let isDetached = !arguments.has("foreground")
-    let pid = try ProcessLaunch(
+    var launch = ProcessLaunch(
       program: launcher.program, arguments: childArguments, input: .nothing, output: .nothing,
-      errorOutput: isDetached ? .appending(home.logFile) : .inherited, relation: .session
-    ).start()
+      errorOutput: isDetached ? .appending(home.logFile) : .inherited, relation: .session)
+    // The members have keys of their own.
+    launch.withholdCredentials()
+    let pid = try launch.start()
     let process = ProcessIdentity(current: pid) ?? ProcessIdentity(pid: pid, startTicks: 0)
     try home.save(
       process, nodes: nodes, authorityFile: credentials.authorityFile,

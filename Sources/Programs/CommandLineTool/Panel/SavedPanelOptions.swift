@@ -1,5 +1,6 @@
 internal import Configuration
 internal import JSONText
+internal import ModelAgents
 internal import Platform
 internal import ProgramKit
 
@@ -26,8 +27,13 @@ struct SavedPanelOptions {
     let url = given.value("openai-url")
     let changesServer = url != nil && url != earlier.value("openai-url")
     let dropsKey = Self.keySources.contains(where: given.has) || changesServer
+    // Nor is a token sent to another cluster.
+    let changesCluster = ["api", "context"].contains {
+      given.has($0) && given.value($0) != earlier.value($0)
+    }
+    let dropped = (dropsKey ? Self.keySources : []).union(changesCluster ? ["token-file"] : [])
     let words = all.flatMap { option in
-      let isReplaced = given.has(option.name) || (dropsKey && Self.keySources.contains(option.name))
+      let isReplaced = given.has(option.name) || dropped.contains(option.name)
       return (isReplaced ? given : earlier).values(option.name).map {
         "--\(option.name)" + (option.placeholder == nil ? "" : "=\($0)")
       }
@@ -37,7 +43,23 @@ struct SavedPanelOptions {
         + (given.has("swarm") ? [] : home.swarm.map { ["--swarm=\($0)"] } ?? [])
         + earlier.positional, options: all, positionalMax: 1)
     if restored.has("context") { try restored.loadContext() }
+    if changesServer, let path = earlier.positional.first {
+      try Self.checkKeys(in: path, before: earlier, after: restored)
+    }
     return restored
+  }
+
+  /// Rejects a new URL that would take along a key which the saved file names for the old one.
+  private static func checkKeys(in path: String, before: ArgumentList, after: ArgumentList) throws {
+    let oldEntries = try ModelRun.file(before, at: path).entries
+    let movesKey = try zip(oldEntries, ModelRun.file(after, at: path).entries).contains {
+      old, new in
+      old.key != .standard && old.key == new.key && old.address != new.address
+    }
+    guard movesKey, !keySources.contains(where: after.has) else { return }
+    throw UsageError(
+      "\(path) names a key for the earlier server; to send it to the new one, repeat the command"
+        + " with the file: panel up \(ShellText.quoted(path)) --openai-url URL")
   }
 
   /// Returns the arguments to save.

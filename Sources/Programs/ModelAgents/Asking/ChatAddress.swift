@@ -7,8 +7,6 @@ package struct ChatAddress: Hashable, Sendable, CustomStringConvertible {
 
   /// The request URL.
   package let description: String
-  /// Whether the URL uses TLS.
-  package var isEncrypted: Bool { description.hasPrefix("https:") }
 
   /// The URL of the Responses API on the same server.
   var responsesURL: String {

@@ -278,8 +278,10 @@ package final class ModelSession {
     if response.status == 400, message.contains("output limit was reached") { throw .truncated }
     if (300..<400).contains(response.status), let location = response.header("Location") {
       message = "redirected to \(ServerMessage.line(location, redacting: secret)); use that URL"
-    } else if response.status == 401, model.source.key == nil {
-      message += " (no API key was sent: pass --key-file or --key-variable)"
+    } else if [401, 403].contains(response.status), model.source.key == nil {
+      message +=
+        " (no API key was sent: pass --key-file or --key-variable, such as --key-variable"
+        + " OPENAI_API_KEY, or set keyFile or keyVariable in the panel file)"
     }
     throw .refused(
       status: response.status, message: message,

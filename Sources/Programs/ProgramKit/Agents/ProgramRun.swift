@@ -77,11 +77,13 @@ final class ProgramRun {
     (input, output) = (inputPair[1], outputPair[0])
     for descriptor in inputPair + outputPair { _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC) }
     for descriptor in [input, output] { _ = fcntl(descriptor, F_SETFL, O_NONBLOCK) }
-    process = try ProcessLaunch(
+    var launch = ProcessLaunch(
       program: program[0], arguments: Array(program.dropFirst()),
       input: .descriptor(inputPair[0]), output: .descriptor(outputPair[1]),
-      errorOutput: limits.showsErrors ? .inherited : .nothing, relation: .group
-    ).start()
+      errorOutput: limits.showsErrors ? .inherited : .nothing, relation: .group)
+    // The program reads what strangers have written, and needs no access to the nodes.
+    launch.withholdCredentials()
+    process = try launch.start()
   }
 
   /// Whether stdout is closed but the process has not exited yet.

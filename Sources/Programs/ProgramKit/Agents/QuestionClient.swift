@@ -56,7 +56,7 @@ package final class QuestionClient {
     } catch let refusal as APIRefusal where refusal.status == 401 {
       let path = APIClient.path("/v1/agents/register", at: settings.consistency)
       do {
-        let reply = try client.post(path, agent.body, key: "agent-run")
+        let reply = try client.post(path, agent.listingRole(at: client).body, key: "agent-run")
         return (try reply.id(of: "the registration"), true)
       } catch let denial as APIRefusal where denial.status == 401 || denial.status == 403 {
         // Callers respond to 401 by registering again, which would loop forever.

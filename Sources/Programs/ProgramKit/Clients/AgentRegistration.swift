@@ -1,6 +1,7 @@
 internal import Configuration
 internal import Crypto
 package import JSONText
+package import Operations
 internal import Platform
 internal import Primitives
 package import SwarmOracleClient
@@ -17,6 +18,7 @@ package struct AgentRegistration: Sendable {
   package var isExporter = false
   /// In a signed swarm, whether nodes sign for the agent.
   package var isCustodial = false
+  private var role: PanelRole?
   /// The agent's API key; random by default.
   package var token = AgentRegistration.freshToken()
 
@@ -27,6 +29,23 @@ package struct AgentRegistration: Sendable {
     self.name = name
     self.summary = summary
     self.capabilities = capabilities
+  }
+
+  /// Creates the registration of one of a panel's agents. Commit-reveal questions wait for every
+  /// agent with `answer`, so even members, which never answer them, have only `ask`.
+  package init(_ name: String, as role: PanelRole) {
+    self.init(name, role.rawValue, "ask")
+    self.role = role
+  }
+
+  /// Returns a copy that also lists the `memory` of its role, if the swarm can store that.
+  func listingRole(at client: APIClient) -> Self {
+    guard let role, role.capabilities.contains(.memory) else { return self }
+    // Without the version, the list stays short. The role grants the same either way.
+    let version = (try? client.get("/v1/ledger/head"))?["rules"]?.integer ?? 0
+    var copy = self
+    if version >= role.capabilities.requiredVersion { copy.capabilities.append("memory") }
+    return copy
   }
 
   /// Returns a copy whose token is the text of a new key file, if the registrar's swarm needs one.
@@ -70,7 +89,8 @@ package struct AgentRegistration: Sendable {
 extension APIClient {
   /// Registers an agent, and returns its id once the write has reached the consistency level.
   package func register(_ agent: AgentRegistration, level: String? = nil) throws -> String {
-    try post(Self.path("/v1/agents/register", at: level), agent.body).id(of: "the registration")
+    let body = agent.listingRole(at: self).body
+    return try post(Self.path("/v1/agents/register", at: level), body).id(of: "the registration")
   }
 }
 

@@ -32,6 +32,8 @@ package struct NodeLauncher: Sendable {
     // A relative path would be resolved in the node's directory.
     let variable = NodeEncryption.environmentVariable
     launch.environment[variable] = try Environment.value(variable).map(Files.absolute)
+    // A node outlives the shell, and passes its environment to its backup command.
+    launch.withholdCredentials(and: "OPENAI_API_KEY")
     let pid = try launch.start()
     guard let identity = ProcessIdentity(current: pid) else {
       throw IOError("start", program, code: ESRCH)
