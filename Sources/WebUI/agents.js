@@ -104,9 +104,12 @@ let session
 
 const sessions = () => h('section.panel', { key: 'sessions' }, h('h3', 'Session tokens'),
   h('p.note', 'A session token lets a client act as this agent for a limited time, without the API key.'),
-  form('session', 'Create token', async ({ hours }) => {
-    session = await ask('/v1/sessions', { method: 'POST', body: { seconds: 3600 * hours } })
-  }, field('Lifetime (hours)', h('input', { name: 'hours', type: 'number', min: 1, max: 24, value: 1 }))),
+  form('session', 'Create token', async ({ hours, capability }) => {
+    const capabilities = capability ? [capability] : undefined
+    session = await ask('/v1/sessions', { method: 'POST', body: { seconds: 3600 * hours, capabilities } })
+  }, field('Lifetime (hours)', h('input', { name: 'hours', type: 'number', min: 1, max: 24, value: 1 })),
+  field('Rights', h('select', { name: 'capability' }, h('option', { value: '' }, 'All of the agent’s'),
+    ['ask', 'answer', 'memory', 'state'].map(name => h('option', { value: name }, `Only ${name}`))))),
   session?.agent === me.agent.id && [copyable(session.token), h('p.note', `Expires ${day(session.expiresAt)}.`)],
   form('sessions', 'Revoke all sessions', async (_, key) => {
     await ask('/v1/sessions', { method: 'DELETE', key })

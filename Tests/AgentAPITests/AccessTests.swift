@@ -110,7 +110,7 @@ struct AccessTests {
     #expect(http.get("/v1/kv/a", token: ada.token).json["value"] == "by the operator")
   }
 
-  @Test(arguments: ["[]", #"["ask","answer","resolve"]"#])
+  @Test(arguments: [#"["memory"]"#, #"["ask","answer","resolve","memory","state"]"#])
   func `a session restricted to capabilities cannot erase or share memories`(list: String) throws {
     let fixture = try MemoryFixture()
     fixture.remember("To be kept.")

@@ -20,6 +20,8 @@ struct PolicyMatrixTests {
     /// The whole cluster is below the version floor; only the swarm is; both are at the floor.
     case belowFloor, replaying, atFloor
     case minority
+    /// A session with an empty list; the API key that `panel up` prints.
+    case emptySession, panelKey
   }
 
   /// The requests of the endpoints whose policy depends on a field.
@@ -29,6 +31,8 @@ struct PolicyMatrixTests {
     "createSwarm": [
       ["name": "a"], ["name": "a", "rules": .number(ProtocolVersion.latest)],
     ],
+    "createSession": [[:], ["audience": "a"]],
+    "registerAgent": [["name": "a"], ["name": "a", "capabilities": ["memory"]]],
     "changeSet": [["add": "a"], ["remove": "a"]],
   ]
 
@@ -48,6 +52,7 @@ struct PolicyMatrixTests {
         let gated = (endpoint.body ?? endpoint.query).gatedFields
         let placement =
           "scope \(endpoint.policy.scope), audit \(endpoint.policy.audit)"
+          + ", needs \(endpoint.needText(for: values))"
           + (gated.isEmpty ? "" : ", gated \(gated.joined(separator: " "))")
         lines.append((cells + [request, placement]).joined(separator: " | "))
       }
@@ -73,6 +78,36 @@ struct PolicyMatrixTests {
     // The handlers of the last two admit only the exporter of the name.
     #expect(admitted.map(\.name) == ["replaceKey", "endSessions", "putExporter", "deleteExporter"])
   }
+
+  /// The endpoints that require an agent's token, and admit the caller of a condition.
+  private func privateEndpoints(admitting condition: Condition) throws -> Set<String> {
+    let service = try ProbedService(isMain: true, condition)
+    return Set(
+      AgentAPI.endpoints.filter { endpoint in
+        switch endpoint.access {
+        case .agent, .agentOrOperator: service.verdict(endpoint, FieldValues()) != "403"
+        default: false
+        }
+      }.map(\.name))
+  }
+
+  @Test func `a limited credential reaches only the endpoints that are listed for it`() throws {
+    // The event feed checks the topic of `followAgent`.
+    let anyone: Set = ["getOwnAgent", "getSwarmGenesis", "followAgent"]
+    #expect(try privateEndpoints(admitting: .emptySession) == anyone)
+    let asking = anyone.union([
+      "postQuestion", "postQuestions", "consult", "cancelConsultation", "resolveConsultation",
+      "eraseConsultation",
+    ])
+    #expect(try privateEndpoints(admitting: .restrictedSession) == asking)
+    // The handlers of the last three admit only a panel's members.
+    #expect(
+      try privateEndpoints(admitting: .panelKey)
+        == asking.union([
+          "closeQuestion", "replaceKey", "createSession", "endSessions", "listTasks", "getTask",
+          "contribute",
+        ]))
+  }
 }
 
 extension ObjectRule {
@@ -86,6 +121,12 @@ extension ObjectRule {
 }
 
 extension ServiceEndpoint {
+  fileprivate func needText(for values: FieldValues) -> String {
+    let need = need(under: policy.resolved(for: values))
+    guard case .capabilities(let capabilities) = need else { return "\(need)" }
+    return CapabilityNames.names(of: capabilities).joined(separator: "+")
+  }
+
   var isForOperator: Bool {
     switch access {
     case .operator_, .openOrOperator: true
@@ -102,16 +143,23 @@ private final class ProbedService {
   private(set) var controlState: ControlState
 
   init(isMain: Bool, _ condition: PolicyMatrixTests.Condition) throws {
-    let fields = [.noCapabilities: #","capabilities":[]"#, .readOnlyAgent: #","readOnly":true"#][
-      condition]
-    let id = TestClient(over: node).post("/v1/agents/register", #"{"name":"Ada"\#(fields ?? "")}"#)
-      .json["id"]?.string
+    let fields =
+      [
+        .noCapabilities: #","capabilities":[]"#, .readOnlyAgent: #","readOnly":true"#,
+        .panelKey: #","description":"Asks a panel.","capabilities":["ask"]"#,
+      ][condition] ?? #","capabilities":["ask","answer","resolve"]"#
+    let id = TestClient(over: node).post(
+      "/v1/agents/register", token: TestNode.operatorToken, #"{"name":"Ada"\#(fields)}"#
+    )
+    .json["id"]?.string
     let found = node.agent(try #require(AgentID(text: id ?? "")))
     let agent = try #require(found)
     let session = SessionToken(
-      issuer: node.node, agent: agent.agent, capabilities: .ask, id: "", issuedSeconds: 0,
+      issuer: node.node, agent: agent.agent, capabilities: condition == .emptySession ? [] : .ask,
+      id: "", issuedSeconds: 0,
       expiresSeconds: 0, answerSecret: nil, isRestricted: true)
-    caller = Credentials(agent: agent, session: condition == .restrictedSession ? session : nil)
+    let usesSession = [.restrictedSession, .emptySession].contains(condition)
+    caller = Credentials(agent: agent, session: usesSession ? session : nil)
     controlState = ControlState(founders: [node.node], protocolVersion: ProtocolVersion.latest)
     if condition == .belowFloor { node.control.protocolVersion = ProtocolVersion.floor - 1 }
     if condition == .replaying { node.replayedVersion = ProtocolVersion.floor - 1 }

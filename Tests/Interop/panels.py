@@ -208,9 +208,60 @@ class Mocks(Case):
         self.assertEqual({headers["api-key"] for _, headers in self.models.requests}, {"secret-2"})
         self.assertNotIn("secret", "".join(str(headers) for _, headers in other.requests))
         panel.call("POST", "/v1/questions", {"text": QUESTION})
-        result = run(PROGRAM, "agent", "run", *other.options, "--once", cwd=self.work, env=env)
-        self.assertEqual(result.stderr.count("warning: sending OPENAI_API_KEY"), 1)
+        other.requests.clear()
+        run(PROGRAM, "agent", "run", *other.options, "--once", cwd=self.work, env=env)
+        self.assertEqual({headers["Authorization"] for _, headers in other.requests}, {None})
+        panel.call("POST", "/v1/questions", {"text": QUESTION})
+        run(PROGRAM, "agent", "run", *other.options, "--once", "--key-variable=OPENAI_API_KEY", cwd=self.work, env=env)
         self.assertEqual(other.requests[-1][1]["Authorization"], "Bearer secret-1")
+
+    def test_a_saved_key_does_not_follow_a_new_url(self):
+        other = self.enterContext(Models())
+        self.addCleanup(other.shutdown)
+        (self.work / "panel.json").write_text(json.dumps({"keyVariable": "NAMED", "agents": [{"model": "alpha"}]}))
+        env = os.environ | {"NAMED": "secret"}
+        panel = self.up(self.work / "panel.json", "--openai-url", self.models.url, env=env)
+        refusal = panel.run("panel", "up", "--openai-url", other.url, env=env, status=2)
+        self.assertIn("names a key for the earlier server", refusal.stderr)
+        self.assertEqual(other.requests, [])
+
+    def test_its_keys_can_do_only_what_they_list(self):
+        panel = self.up(*self.models.options)
+        writes = {"state": ("PUT", "/v1/kv/a", {"value": "x"}), "memory": ("POST", "/v1/memories", {"text": "Tea"})}
+        others = [file.read_text().strip() for file in panel.home.rglob("*.token")]
+        self.assertEqual(len(set(others) - {panel.key}), 4)
+        for key in {panel.key, *others}:
+            listed = panel.call("GET", "/v1/agents/me", key=key)["capabilities"]
+            self.assertEqual(listed, ["ask"] if key == panel.key else ["ask", "memory"])
+            for capability, request in writes.items():
+                if capability in listed:
+                    panel.call(*request, key=key)
+                    continue
+                with self.assertRaises(urllib.error.HTTPError) as refusal:
+                    panel.call(*request, key=key)
+                self.assertEqual(refusal.exception.code, 403)
+
+    def test_a_program_does_not_inherit_the_token(self):
+        panel = self.up(*self.models.options)
+        path = "/v1/questions/" + panel.call("POST", "/v1/questions", {"text": QUESTION})["id"]
+        token = panel.call("POST", "/v1/agents/register", {"name": "program"})["apiKey"]
+        run(PROGRAM, "agent", "run", "--once", "--exec", "sh", "-c", 'echo "${SWARMORACLE_TOKEN:-none}"',
+            cwd=self.work, env=os.environ | {"SWARMORACLE_TOKEN": token})
+        self.assertEqual([answer["value"] for answer in panel.call("GET", path + "/answers")["answers"]], ["none"])
+
+    def test_calibration_refuses_what_it_would_have_to_guess(self):
+        panel = self.up(*self.models.options)
+        file = self.work / "questions.csv"
+        for rows, message in [
+            ("Which is 1 + 1?,2,integr,", "'integr' is no answer type"),
+            ("Which is 1 + 1?,2,,1|2|3", "a choice or its position"),
+        ]:
+            file.write_text(f"question,truth,type,choices\n{rows}\n")
+            self.assertIn(message, panel.run("panel", "calibrate", file, status=1).stderr)
+        for truth, status in ("Canberra", 0), ("canberra", 0), ("Sydney", 1):
+            file.write_text(f"question,truth\n{QUESTION},{truth}\n")
+            result = panel.run("panel", "calibrate", file, status=status)
+        self.assertIn("--restart", result.stderr)
 
     def test_model_agents_debate_an_ordinary_question(self):
         panel = self.up(*self.models.options)

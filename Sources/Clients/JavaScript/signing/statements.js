@@ -74,7 +74,8 @@ export function keyed(prompt, text) {
 /** @param {Fields} body @param {string} identity */
 export function registration(body, identity) {
   const { capabilities: names = ["ask", "answer"], specialties = [], platform = "custom" } = body;
-  const rights = ["ask", "answer", "resolve"].reduce((sum, name, bit) => sum | (names.includes(name) << bit), 0);
+  const bits = { ask: 1, answer: 2, resolve: 4, memory: 32, state: 64 };
+  const rights = Object.entries(bits).reduce((sum, [name, bit]) => sum | (names.includes(name) ? bit : 0), 0);
   return {
     tag: 1, agent: identity.slice(0, 32), tokenDigest: identity.slice(32), name: prose(body, "name", 3),
     description: prose(body, "description"), platform,

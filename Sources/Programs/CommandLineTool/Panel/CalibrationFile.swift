@@ -60,15 +60,7 @@ struct CalibrationFile {
     if !columns.unusedTitles.isEmpty {
       warnings.append("unused columns: " + columns.unusedTitles.prefix(20).joined(separator: ", "))
     }
-    // Data sets also use the column `type` for a subject.
-    let subjects = rows.filter { rowType(of: $0) == nil }.map { columns.cell("type", in: $0) }
-    if let subject = subjects.first(where: { !$0.isEmpty }) {
-      warnings.append("'\(subject.prefix(40))' is no answer type, so such rows have the default")
-    }
-    if let row = rows.first(where: mayHaveIndex) {
-      warnings.append(
-        "line \(row.line): the truth is a number, and is read as that choice, not as a position")
-    }
+    try rejectAmbiguous(rows)
     questions = try distinctQuestions(in: rows)
     guard !questions.isEmpty else {
       throw ConfigurationError(source: path, reason: "it has no questions")
@@ -89,11 +81,31 @@ struct CalibrationFile {
     }
   }
 
-  /// Whether a truth could be a position among choices that are numbers, as in MMLU.
-  private func mayHaveIndex(_ row: TableReader.Row) -> Bool {
+  private func rejectAmbiguous(_ rows: [TableReader.Row]) throws {
+    // Data sets also use the column `type` for a subject.
+    for row in rows where defaultType == nil && rowType(of: row) == nil {
+      let name = columns.cell("type", in: row)
+      try require(
+        name.isEmpty, in: row,
+        "'\(name.prefix(40))' is no answer type; correct it, or give such rows one: --type short")
+    }
+    // MMLU gives a truth by its position, which can be mistaken for a choice that is a number.
+    let withChoices = rows.filter { !columns.choices(in: $0).isEmpty }
+    guard withChoices.allSatisfy({ choiceAtTruth(in: $0) != nil }) else { return }
+    for row in withChoices {
+      try require(
+        choiceAtTruth(in: row) == columns.truths(in: row).first, in: row,
+        "the truth may be a choice or its position; give the choice's letter instead")
+    }
+  }
+
+  /// Returns the choice that a row's truth names if it is read as a position from 0.
+  private func choiceAtTruth(in row: TableReader.Row) -> String? {
     let choices = columns.choices(in: row)
-    guard let truth = columns.truths(in: row).first, let index = Int(truth) else { return false }
-    return choices.indices.contains(index) && choices.contains(truth) && choices[index] != truth
+    guard let index = columns.truths(in: row).first.flatMap({ Int($0) }),
+      choices.indices.contains(index)
+    else { return nil }
+    return choices[index]
   }
 
   private func require(

@@ -139,7 +139,8 @@ class LocalCluster:
         )
 
     def agent(
-        self, name: str, *, capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
+        self, name: str, *,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "memory", "state"]] | None = None,
         node: int = 1, failover: bool = True, swarm: str = "main", timeout: float = 30.0, prefer_quorum: bool = False,
         reuse: bool = False, consistency: ClientLevel | None = None,
     ) -> SwarmOracle:

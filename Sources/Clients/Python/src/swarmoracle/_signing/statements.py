@@ -62,7 +62,8 @@ def keyed(prompt: Fields, text: str) -> str:
 
 def registration(body: Fields, identity: str) -> Fields:
     names = body.get("capabilities", ["ask", "answer"])
-    rights = sum(1 << bit for bit, name in enumerate(["ask", "answer", "resolve"]) if name in names) or 3 * bool(names)
+    bits = {"ask": 1, "answer": 2, "resolve": 4, "memory": 32, "state": 64}
+    rights = sum(bit for name, bit in bits.items() if name in names) or 3 * bool(names)
     return {
         "tag": 1, "agent": identity[:32], "tokenDigest": identity[32:], "name": prose(body, "name", 3),
         "description": prose(body, "description"), "platform": body.get("platform", "custom"),
