@@ -74,6 +74,20 @@ import Testing
     #expect(node.calls.suffix(2) == ["DELETE /v1/kv/j1", "DELETE /v1/kv/j2"])
   }
 
+  @Test func `delete a prefix around a key of the operator, and say so`() throws {
+    let node = try ScriptedNode { request in
+      guard request.method == "DELETE" else {
+        return (200, #"{"entries":[{"key":"j1","version":1},{"key":"j2","version":2}]}"#)
+      }
+      return request.path == "/v1/kv/j1"
+        ? (403, #"{"type":"/problems/forbidden","detail":"not yours"}"#)
+        : (200, #"{"deleted":true}"#)
+    }
+    let result = node.run("kv delete j --prefix")
+    #expect(result.status == 1 && result.output == "deleted  1\n")
+    #expect(result.errors.contains("kept 'j1': not yours"))
+  }
+
   @Test func `resume a watch at the next node`() throws {
     let first = try FakeServer { _ in
       let put = #""value":"v","version":4,"created":4,"revision":4}"#

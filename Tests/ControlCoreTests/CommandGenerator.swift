@@ -47,7 +47,7 @@ struct CommandGenerator {
         senders[senderIndex] = newSender(at: index)
       }
     }
-    switch command.operation {
+    switch command.operation.unwrapped {
     case .acquireLock(let name, let lease, _), .awaitLock(let name, let lease, _):
       lockRequests.append((name, lease))
       if lockRequests.count > 6 { lockRequests.removeFirst() }
@@ -59,7 +59,7 @@ struct CommandGenerator {
       leases.removeAll { $0 == lease }
       lockRequests.removeAll { $0.lease == lease }
     }
-    if case .releaseLock(let name, let lease, _) = command.operation {
+    if case .releaseLock(let name, let lease, _) = command.operation.unwrapped {
       lockRequests.removeAll { $0.name == name && $0.lease == lease }
     }
     versions.append(result.revision)
@@ -129,7 +129,15 @@ struct CommandGenerator {
     }
   }
 
+  /// Returns an operation of the operator or, once the version has owners, of one of two agents.
   mutating func operation() -> ControlOperation {
+    let operation = operatorOperation()
+    guard protocolVersion >= FirstVersion.accessControl, operation.subjects != nil, !once(in: 4)
+    else { return operation }
+    return .asAgent(AgentID(high: 0, low: random.next(in: 1...2)), operation)
+  }
+
+  private mutating func operatorOperation() -> ControlOperation {
     switch random.next(below: 33) {
     case 0...8:
       let lease = random.chance(Ratio(1, in: 2)) ? lease() : nil

@@ -32,7 +32,7 @@ import Testing
       ControlName(validating: key.name).map {
         ControlEntry(
           key: $0, value: key.value, version: key.version, created: key.created,
-          lease: LeaseID(key.lease))
+          lease: LeaseID(key.lease), owner: key.owner)
       }
     }
     #expect(state.evaluate(.list(prefix: [])).content == .entries(entries, more: false))
@@ -40,7 +40,7 @@ import Testing
       LeaseID(lease.key).map {
         ControlLease(
           id: $0, ttlMilliseconds: lease.value.ttl, renewals: lease.value.renewals,
-          attachments: UInt32(reference.attachments(lease.key)))
+          attachments: UInt32(reference.attachments(lease.key)), owner: lease.value.owner)
       }
     }
     #expect(state.leases == leases)
@@ -67,7 +67,12 @@ import Testing
         == .events(later, through: reference.revision))
   }
 
-  private func run(_ bounds: ControlBounds, seed: UInt64, commands: Int) throws {
+  /// Returns the kinds of outcome. `upgrades` has the protocol version that starts at a round.
+  @discardableResult
+  private func run(
+    _ bounds: ControlBounds, seed: UInt64, commands: Int, upgrades: [Int: UInt64] = [:]
+  ) throws -> Set<String> {
+    var kinds: Set<String> = []
     var generator = CommandGenerator(seed: seed)
     var state = ControlState(bounds: bounds, protocolVersion: 1)
     var reference = ReferenceState(bounds: bounds)
@@ -76,11 +81,15 @@ import Testing
     var (notices, index): ([ControlNotice], UInt64) = ([], 0)
     for round in 0..<commands {
       index += generator.once(in: 10) ? 3 : 1
-      let command = generator.next(index: index)
+      let upgrade = upgrades[round].map {
+        ControlCommand(operation: .setSetting(.rules, value: $0))
+      }
+      let command = upgrade ?? generator.next(index: index)
       notices.removeAll()
       let result = state.apply(command, index: index, into: &notices)
       let expected = reference.apply(command, index: index)
       #expect(result == expected, "\(command) at \(index)")
+      kinds.insert(EquivalenceTests.kind(result.outcome))
       generator.observe(result, of: command, at: index)
       var replicaNotices: [ControlNotice] = []
       #expect(replica.apply(command, index: index, into: &replicaNotices) == result)
@@ -97,6 +106,18 @@ import Testing
     expectEqual(state, reference)
     expectEqual(replica, reference)
     #expect(state.snapshotBytes == replica.snapshotBytes)
+    return kinds
+  }
+
+  @Test func `the commands of agents match the reference model across the upgrade`() throws {
+    let refusals: Set = ["foreignLease", "leasedKey", "operatorKey"]
+    var kinds: Set<String> = []
+    for seed in 200..<208 as Range<UInt64> {
+      kinds.formUnion(try run(.standard, seed: seed, commands: 600, upgrades: [0: 9, 200: 10]))
+    }
+    #expect(kinds.isSuperset(of: refusals))
+    #expect(
+      try run(.standard, seed: 200, commands: 300, upgrades: [0: 9]).isDisjoint(with: refusals))
   }
 
   @Test(arguments: 0..<16 as Range<UInt64>)

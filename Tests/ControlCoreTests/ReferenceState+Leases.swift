@@ -6,7 +6,7 @@ extension ReferenceState {
     guard ttl >= 500, ttl <= 24 * 60 * 60 * 1_000 else { return .refused(.leaseOutOfRange) }
     if leases.count >= bounds.leases { return .refused(.tooManyLeases) }
     revision += 1
-    leases[revision] = Lease(ttl: ttl, renewals: 0)
+    leases[revision] = Lease(ttl: ttl, renewals: 0, owner: agent)
     return LeaseID(revision).map { .leaseGranted($0, ttlMilliseconds: ttl) } ?? .unchanged
   }
 

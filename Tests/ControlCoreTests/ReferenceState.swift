@@ -19,11 +19,13 @@ struct ReferenceState {
     var version: UInt64
     var created: UInt64
     var lease: UInt64
+    var owner: AgentID?
   }
 
   struct Lease {
     var ttl: UInt32
     var renewals: UInt64
+    var owner: AgentID?
   }
 
   struct Lock {
@@ -53,6 +55,8 @@ struct ReferenceState {
   var idempotencyEntries: [ReferenceIdempotencyEntry] = []
   /// The index of the command being applied.
   var index: UInt64 = 0
+  /// The agent of the command being applied; `nil` for the operator.
+  var agent: AgentID?
   /// The complete event history.
   var events: [ControlEventRecord] = []
 
@@ -107,7 +111,8 @@ struct ReferenceState {
     if let name = command.idempotency,
       let known = idempotencyEntries.first(where: { $0.name == name })
     {
-      return known.operation == command.operation ? known.result : refused(.idempotencyReused)
+      return known.operation.unwrapped == command.operation.unwrapped
+        ? known.result : refused(.idempotencyReused)
     }
     let wasVersion2Active = isVersion2Active
     if command.idempotency != nil, wasVersion2Active,
@@ -115,6 +120,7 @@ struct ReferenceState {
     {
       return refused(.tooManyNames)
     }
+    agent = nil
     let outcome = perform(command.operation)
     let result = ControlResult(revision: revision, outcome: outcome)
     if let name = command.idempotency {
@@ -159,11 +165,41 @@ struct ReferenceState {
       endWait(name, lease, wait, isAbandoned)
     case .pruneIdempotency(let last):
       forget(through: last)
+    case .asAgent(let agent, let operation): perform(operation, as: agent)
     case .setWebhook, .deleteWebhook, .updateWebhooks, .setBackupRecipients, .setSuspension,
-      .asAgent,
       .createSwarm, .swarm, .inSwarm, .expireSwarmTimers, .member:
       preconditionFailure("random commands omit webhooks and swarms, which have their own tests")
     }
+  }
+
+  private var protectsOwners: Bool { settings[.rules] ?? 1 >= 10 }
+
+  private mutating func perform(_ operation: ControlOperation, as caller: AgentID) -> ControlOutcome
+  {
+    agent = caller
+    let foreignLeases = leases.filter { $0.value.owner != caller }.keys
+    var changed: Key?
+    switch operation {
+    case .put(let name, _, let condition, let lease):
+      if protectsOwners, foreignLeases.contains(lease?.value ?? 0) {
+        return .refused(.foreignLease)
+      }
+      changed = keys.first {
+        $0.name == name.bytes && [.none, .version($0.version)].contains(condition)
+      }
+    case .delete(let name, let version):
+      changed = keys.first { $0.name == name.bytes && [nil, $0.version].contains(version) }
+    case .renewLease(let lease), .revokeLease(let lease), .acquireLock(_, let lease, _),
+      .awaitLock(_, let lease, _), .cancelWait(_, let lease), .releaseLock(_, let lease, _),
+      .endWait(_, let lease, _, _):
+      if protectsOwners, foreignLeases.contains(lease.value) { return .refused(.foreignLease) }
+    default: break
+    }
+    if protectsOwners, let changed {
+      if changed.owner == nil { return .refused(.operatorKey) }
+      if foreignLeases.contains(changed.lease) { return .refused(.leasedKey) }
+    }
+    return perform(operation)
   }
 
   private mutating func forget(through last: UInt64) -> ControlOutcome {
@@ -187,18 +223,21 @@ struct ReferenceState {
     after.revision += 1
     after.keys.removeAll { $0.name == key.bytes }
     let created = old?.created ?? after.revision
+    var owner = old.map(\.owner) ?? agent
+    if protectsOwners, agent == nil { owner = nil }
     let isNewAttachment = lease != 0 && old?.lease != lease
     if isNewAttachment, attachments(lease) >= bounds.attachmentsPerLease {
       return .refused(.leaseFull)
     }
     after.keys.append(
       Key(
-        name: key.bytes, value: value, version: after.revision, created: created, lease: lease))
+        name: key.bytes, value: value, version: after.revision, created: created, lease: lease,
+        owner: owner))
     if after.bytes > bounds.storeBytes || after.keys.count > bounds.keyCount {
       return .refused(.storeFull)
     }
     self = after
-    record(.put(key: key, value: value, created: created, lease: LeaseID(lease)))
+    record(.put(key: key, value: value, created: created, lease: LeaseID(lease), owner: owner))
     return .put(created: created, formerVersion: version)
   }
 

@@ -101,7 +101,8 @@ import Wire
     .leaseFull, .lockTaken(holder: lease(8), token: 9), .tooManyWaiters, .notHolder,
     .staleToken(token: 1), .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
     .idempotencyReused, .stale, .sessionExpired, .tooManyUnacknowledged, .tooManyNames,
-    .tooManyWebhooks, .notOwner, .suspended, .tooManySuspensions,
+    .tooManyWebhooks, .notOwner, .suspended, .tooManySuspensions, .foreignLease, .leasedKey,
+    .operatorKey,
   ]
 
   @Test(arguments: outcomes + refusals.map { .refused($0) })

@@ -50,6 +50,8 @@ package enum Checker: String, CaseIterable, Sendable {
   case mutualExclusion = "locks-exclude"
   /// No lease expires before its TTL has elapsed.
   case noEarlyLeaseExpiry = "leases-last"
+  /// No agent uses another's lease or lock, or changes the operator's keys.
+  case ownership
   /// Watches deliver every change once, in order, and nothing else.
   case watchCompleteness = "watches-are-whole"
   /// A subscriber receives each event exactly once and in causal order, even across failovers.

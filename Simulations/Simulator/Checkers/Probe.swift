@@ -112,6 +112,8 @@ package enum Probe: String, CaseIterable, Sendable {
   /// A command's outcome was not known to its client.
   case commandUnknown = "command-unknown"
   case leaseExpired = "lease-expired"
+  /// An agent was refused another's lease or lock, or a key of the operator.
+  case intrusionRefused = "intrusion-refused"
   /// A watch delivered changes.
   case changesWatched = "changes-watched"
   /// A member was marked down.

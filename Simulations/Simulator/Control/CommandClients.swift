@@ -2,10 +2,11 @@ internal import ControlCore
 internal import Histories
 internal import NodeCore
 internal import Primitives
+internal import Records
 internal import ScenarioLanguage
 
 /// Closed-loop control plane clients that contend on a few keys. Some read and write keys, some
-/// acquire locks with leases, and some watch.
+/// acquire locks with leases, and some watch. Lockers are agents, and the others the operator.
 struct CommandClients {
   /// A client's workload.
   enum Role {
@@ -40,6 +41,8 @@ struct CommandClients {
     let handle: History.Handle?
     let deadline: Instant
     let calledAt: Instant
+    /// Whether it must have no effect.
+    let isIntrusion: Bool
   }
 
   /// A client's next action.
@@ -77,6 +80,25 @@ struct CommandClients {
   /// The key or lock of a client's step.
   func name(_ client: Int, _ key: Int) -> String {
     clients[client].role == .locker ? "lock-\(key)" : "\(prefix)\(key)"
+  }
+
+  /// The agent as which a client acts; `nil` for the operator.
+  func agent(of client: Int) -> AgentID? {
+    clients[client].role == .locker ? AgentID(high: 0x10c, low: UInt64(client)) : nil
+  }
+
+  /// Returns a command of a locker against what another locker or the operator has, if any.
+  mutating func intrusion(by client: Int) -> ControlOperation? {
+    let victim = random.next(below: clients.count)
+    let key = clients[victim].hold?.key ?? random.next(below: scenario.keys)
+    guard victim != client, let name = ControlName(name(victim, key)) else { return nil }
+    if clients[victim].role == .register { return .delete(key: name) }
+    guard let lease = clients[victim].lease else { return nil }
+    let operations: [ControlOperation] = [
+      .revokeLease(lease), .renewLease(lease), .releaseLock(name: name, lease: lease),
+      .put(key: name, value: [], lease: lease),
+    ]
+    return operations[random.next(below: operations.count)]
   }
 
   mutating func makeRequest() -> ControlRequestID {
@@ -147,6 +169,11 @@ enum CommandAction {
   case unlock(LeaseID, token: UInt64)
   /// Reads key changes from the node's applied state.
   case watch(after: UInt64)
+  /// Submits a command that the client has no right to. The history omits it, so the checks of
+  /// linearizability and of locks fail if it takes effect, even without a response.
+  case intrude(ControlOperation)
+
+  var isIntrusion: Bool { if case .intrude = self { true } else { false } }
 
   /// The operation to record in the history, if any.
   var operation: HistoryOperation? {
@@ -154,7 +181,7 @@ enum CommandAction {
     case .register(let operation): operation
     case .lock: .lock
     case .unlock(_, let token): .unlock(token: token)
-    case .grant, .renew, .watch: nil
+    case .grant, .renew, .watch, .intrude: nil
     }
   }
 }

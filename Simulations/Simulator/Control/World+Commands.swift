@@ -3,6 +3,7 @@ internal import Histories
 internal import NodeCore
 internal import Primitives
 internal import RaftCore
+internal import Records
 
 /// The driver of the control plane clients.
 extension World {
@@ -38,7 +39,30 @@ extension World {
       queue.add(.command(client), at: now + commands.thinkTime())
       return
     }
-    sendRequest(client, step, at: node)
+    sendRequest(client, intrusion(by: client, replacing: step, at: node) ?? step, at: node)
+  }
+
+  /// Sometimes returns an intrusion for a locker, once the state machine protects owners.
+  private func intrusion(by client: Int, replacing step: CommandClients.Step, at node: Int)
+    -> CommandClients.Step?
+  {
+    guard commands.agent(of: client) != nil, (step.choice >> 40) % 8 == 0,
+      nodes[node].withMachine({ $0.control.state.settings.protectsOwners }) ?? false,
+      let operation = commands.intrusion(by: client)
+    else { return nil }
+    return CommandClients.Step(
+      action: .intrude(operation), key: step.key, timeout: step.timeout, choice: step.choice)
+  }
+
+  /// Checks that an intrusion was refused, or found its target gone.
+  private func checkIntrusion(_ reply: ControlReply, at index: Int) {
+    guard case .result(let result) = reply else { return }
+    if [.refused(.foreignLease), .refused(.operatorKey)].contains(result.outcome) {
+      probes[.intrusionRefused] += 1
+    } else if !result.isRefused, result.outcome != .unchanged {
+      report(
+        .ownership, index, "an agent's command on another's lease or key gives \(result.outcome)")
+    }
   }
 
   private func sendRequest(_ client: Int, _ step: CommandClients.Step, at node: Int) {
@@ -54,7 +78,7 @@ extension World {
       ledger.commandNodes.append(step.timeout < RunLedger.shortTimeout ? nil : node)
     }
     guard let key = ControlName(name) else { preconditionFailure("'\(name)' is not a name") }
-    var event = step.action.event(request, key, deadline: deadline)
+    var event = step.action.event(request, key, by: commands.agent(of: client), deadline: deadline)
     if options.mutant == .leaseReads, nodes[node].withMachine({ $0.control.raft.isLeader }) == true,
       case .read(_, let query, _, _) = event
     {
@@ -63,7 +87,7 @@ extension World {
     commands.clients[client].pending = CommandClients.PendingRequest(
       request: request, node: node, incarnation: nodes[node].incarnation, key: step.key,
       handle: handle,
-      deadline: deadline, calledAt: now)
+      deadline: deadline, calledAt: now, isIntrusion: step.action.isIntrusion)
     addToTrace { "client \(client) asks node \(node + 1): \(step.action) of \(name)" }
     queue.add(.commandTimeout(client, request), at: deadline + World.clientGrace)
     enqueue(.control(event), to: node)
@@ -99,7 +123,11 @@ extension World {
     }
     checkResponse(to: pending, from: index)
     addToTrace { "node \(index + 1) answers client \(client): \(reply)" }
-    trackLease(reply, pending, client)
+    if pending.isIntrusion {
+      checkIntrusion(reply, at: index)
+    } else {
+      trackLease(reply, pending, client)
+    }
     finish(pending, of: client, World.result(of: reply))
   }
 
@@ -119,11 +147,13 @@ extension World {
   ) {
     let succeeded = result != .unknown && result != .refused
     commands.clients[client].preferredNode = succeeded ? pending.node : nil
-    updateClient(result, client, pending.key)
+    if !pending.isIntrusion {
+      updateClient(result, client, pending.key)
+      recordCommandResult(result)
+    }
     if let handle = pending.handle {
       commands.history.complete(handle, result, at: now.nanoseconds)
     }
-    recordCommandResult(result)
     commands.clients[client].pending = nil
     if !isHealing { queue.add(.command(client), at: now + commands.thinkTime()) }
   }
@@ -179,7 +209,7 @@ extension World {
     case .storeFull, .leaseUnknown, .leaseOutOfRange, .tooManyLeases, .leaseFull,
       .tooManyWaiters, .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange,
       .idempotencyReused, .tooManyUnacknowledged, .tooManyNames, .tooManyWebhooks, .notOwner,
-      .suspended, .tooManySuspensions, .swarm, .member:
+      .foreignLease, .leasedKey, .operatorKey, .suspended, .tooManySuspensions, .swarm, .member:
       .refused
     }
   }
@@ -199,11 +229,12 @@ extension World {
 
 extension CommandAction {
   /// Returns the control plane event for this action.
-  func event(_ request: ControlRequestID, _ key: ControlName, deadline: Instant)
+  func event(_ request: ControlRequestID, _ key: ControlName, by agent: AgentID?, deadline: Instant)
     -> ControlPlaneEvent
   {
     func submit(_ operation: ControlOperation) -> ControlPlaneEvent {
-      .submit(request, operation, idempotencyKey: nil, deadline: deadline)
+      let command = agent.map { ControlOperation.asAgent($0, operation) } ?? operation
+      return .submit(request, command, idempotencyKey: nil, deadline: deadline)
     }
     switch self {
     case .register(.put(let value)):
@@ -216,6 +247,7 @@ extension CommandAction {
     case .register(.get), .register(.lock), .register(.unlock), .register(.watch), .watch:
       return .read(request, .get(key: key), .linearizable, deadline: deadline)
     case .grant: return submit(.grantLease(ttlMilliseconds: CommandClients.leaseMilliseconds))
+    case .intrude(let operation): return submit(operation)
     case .renew(let lease): return submit(.renewLease(lease))
     case .lock(let lease): return submit(.acquireLock(name: key, lease: lease, wait: false))
     case .unlock(let lease, let token):

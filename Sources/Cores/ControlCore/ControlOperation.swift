@@ -35,7 +35,7 @@ package enum ControlSetting: UInt8, CaseIterable, Sendable {
   case registration = 8
   /// Whether reads are open or require a token.
   case reads = 9
-  /// Whether keys and leases are shared, or belong to the agent that created them.
+  /// Whether agents share their keys, or each belongs to the agent that created it.
   case ownership = 10
   /// The maximum number of swarms besides `main`.
   case swarmsMax = 16

@@ -66,7 +66,7 @@ package struct ControlEntry: Hashable, Sendable {
   package let created: UInt64
   /// The lease that it is attached to.
   package let lease: LeaseID?
-  /// The agent that created it; `nil` for the operator, or if none was recorded.
+  /// The agent that created it; `nil` once the operator has written it, or if none was recorded.
   package let owner: AgentID?
 
   package init(

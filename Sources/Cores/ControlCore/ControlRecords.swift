@@ -9,7 +9,7 @@ struct KeyRecord: Sendable {
   var created: UInt64
   /// The lease that it is attached to.
   var lease: LeaseID?
-  /// The agent that created it; `nil` for the operator, or if none was recorded.
+  /// The agent that created it; `nil` once the operator has written it, or if none was recorded.
   let owner: AgentID?
 }
 

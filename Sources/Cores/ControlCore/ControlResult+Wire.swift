@@ -70,7 +70,8 @@ extension ControlRefusal: ControlTagged {
     .storeFull, .leaseUnknown, .tooManyLeases, .leaseFull, .tooManyWaiters, .notHolder,
     .memberRemoved, .tooManyMembers, .lastVoter, .settingOutOfRange, .idempotencyReused, .stale,
     .sessionExpired, .tooManyUnacknowledged, .leaseOutOfRange, .tooManyNames, .tooManyWebhooks,
-    .notOwner, .suspended, .tooManySuspensions, .conditionFailed(version: 0),
+    .notOwner, .suspended, .tooManySuspensions, .foreignLease, .leasedKey, .operatorKey,
+    .conditionFailed(version: 0),
     .lockTaken(holder: .blank, token: 0), .staleToken(token: 0), .swarm(.unknownSwarm),
     .member(.unknown),
   ])
@@ -110,6 +111,9 @@ extension ControlRefusal: ControlTagged {
     case .notOwner: try (coder.byte(64, span), self)
     case .suspended: try (coder.byte(65, span), self)
     case .tooManySuspensions: try (coder.byte(66, span), self)
+    case .foreignLease: try (coder.byte(67, span), self)
+    case .leasedKey: try (coder.byte(68, span), self)
+    case .operatorKey: try (coder.byte(69, span), self)
     }
   }
 }

@@ -117,8 +117,14 @@ package enum ControlRefusal: Hashable, Sendable {
   case tooManyNames
   /// The per-owner or total webhook limit is reached.
   case tooManyWebhooks
-  /// The key or lease has a different owner.
+  /// The key or lease has a different owner, and the `keys` setting is `owned`.
   case notOwner
+  /// The lease is another agent's, or the operator's.
+  case foreignLease
+  /// The key is attached to such a lease.
+  case leasedKey
+  /// The key is the operator's.
+  case operatorKey
   /// The agent is suspended.
   case suspended
   /// The limit of suspended agents is reached.

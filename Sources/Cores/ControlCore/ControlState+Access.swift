@@ -4,8 +4,8 @@ package import Records
 /// Ownership of keys and leases, and agent suspension.
 ///
 /// An agent's command arrives inside `asAgent`, and the agent is recorded as the owner of anything
-/// it creates, regardless of the `keys` setting. The setting only controls enforcement, so turning
-/// it on also protects existing keys and leases.
+/// it creates. Leases, with their keys and locks, and the operator's keys are always protected. The
+/// `keys` setting adds all other keys, including those that exist.
 extension ControlState {
   /// Whether the operator has suspended an agent.
   package func isSuspended(_ agent: AgentID) -> Bool { suspensions.contains(agent) }
@@ -29,8 +29,13 @@ extension ControlState {
   }
 
   /// Returns the reason that an agent may not perform an operation, if any.
-  func refusal(of operation: ControlOperation, by agent: AgentID) -> ControlRefusal? {
+  func refusal(of operation: ControlOperation, by agent: AgentID, protectsOwners: Bool)
+    -> ControlRefusal?
+  {
     if isSuspended(agent) { return .suspended }
+    if protectsOwners, let refusal = operation.ownershipRefusal(for: agent, reading: evaluate) {
+      return refusal
+    }
     guard settings.isOn(.ownership), let (key, lease) = operation.subjects else { return nil }
     if let record = key.flatMap({ keyTable[$0] }), record.owner != agent { return .notOwner }
     if let record = lease.flatMap({ leaseTable[$0] }), record.owner != agent { return .notOwner }
@@ -55,6 +60,32 @@ extension ControlOperation {
       .createSwarm, .swarm, .inSwarm, .expireSwarmTimers, .member:
       nil
     }
+  }
+
+  /// Returns a refusal if the operation would use another caller's lease, or change a key that is
+  /// the operator's or attached to such a lease.
+  package func ownershipRefusal(
+    for agent: AgentID, reading read: (ControlQuery) -> ControlQueryResult
+  ) -> ControlRefusal? {
+    func isForeign(_ id: LeaseID?) -> Bool {
+      guard let id, case .lease(let lease?) = read(.lease(id)).content else { return false }
+      return lease.owner != agent
+    }
+    guard let (key, lease) = subjects else { return nil }
+    if isForeign(lease) { return .foreignLease }
+    // The loser of a compare-and-set must learn of the conflict, as when agents race for a job.
+    guard let key, case .entry(let entry?) = read(.get(key: key)).content,
+      condition.holds(for: entry.version)
+    else { return nil }
+    if entry.owner == nil { return .operatorKey }
+    return isForeign(entry.lease) ? .leasedKey : nil
+  }
+
+  /// The precondition on the version of the operation's key.
+  private var condition: ControlCondition {
+    if case .put(_, _, let condition, _) = self { return condition }
+    if case .delete(_, let version?) = self { return .version(version) }
+    return .none
   }
 
   /// The operation without its `inSwarm` and `asAgent` wrappers.

@@ -2,9 +2,10 @@ internal import Primitives
 internal import Records
 
 extension ControlState {
+  /// Writes a key. It keeps its owner, unless the writer `takesOver`.
   mutating func put(
     _ key: ControlName, _ value: [UInt8], _ condition: ControlCondition, _ lease: LeaseID?,
-    by agent: AgentID?
+    by agent: AgentID?, takesOver: Bool
   ) -> ControlOutcome {
     precondition(value.count <= ControlLimits.valueBytesMax, "a value of \(value.count) bytes")
     let position = keyTable.search(key)
@@ -27,7 +28,7 @@ extension ControlState {
       if let old = previous?.lease { detach(old, .key, key) }
       if let lease { attach(lease, .key, key) }
     }
-    let owner = previous == nil ? agent : previous?.owner
+    let owner = previous == nil || takesOver ? agent : previous?.owner
     let record = KeyRecord(
       value: value, version: version, created: created, lease: lease, owner: owner)
     if position.isFound {

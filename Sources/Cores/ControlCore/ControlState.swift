@@ -1,5 +1,5 @@
 internal import Crypto
-internal import Primitives
+package import Primitives
 package import Records
 internal import Wire
 
@@ -126,7 +126,10 @@ package struct ControlState: Sendable {
   private mutating func applyOnce(
     _ command: ControlCommand, into notices: inout [ControlNotice]
   ) -> ControlResult {
-    guard let key = command.idempotency else { return execute(command.operation, &notices) }
+    let protectsOwners = settings.protectsOwners
+    guard let key = command.idempotency else {
+      return execute(command.operation, protectsOwners: protectsOwners, &notices)
+    }
     let operation = Blake2b.hash(command.operation.retryForm.encoded, .controlOperation)
     if let entry = idempotencyTable[key] {
       return entry.operation == operation
@@ -136,7 +139,7 @@ package struct ControlState: Sendable {
     if retainsIdempotencyKeys, idempotencyTable.order.count >= bounds.idempotencyKeys {
       return ControlResult(revision: revision, outcome: .refused(.tooManyNames))
     }
-    let result = execute(command.operation, &notices)
+    let result = execute(command.operation, protectsOwners: protectsOwners, &notices)
     // A long poll claims again with the same key, and a retry must find the claim that succeeded.
     if case .swarm(_, .claim) = command.operation,
       queue.claimed(with: result.revision).isEmpty || result.outcome != .swarmsChanged
@@ -158,6 +161,11 @@ package struct ControlState: Sendable {
       || wasAppliedEarly(operation)
   }
 
+  /// Whether a command with an idempotency key was applied, so that a retry gets its result.
+  package func hasApplied(_ key: Identifier<ControlIdempotency>) -> Bool {
+    idempotencyTable[key] != nil
+  }
+
   /// The log index of the oldest stored idempotency key, if any.
   package var oldestIdempotencyIndex: UInt64? {
     idempotencyTable.order.first.flatMap { idempotencyTable[$0.value]?.index }
@@ -171,11 +179,13 @@ package struct ControlState: Sendable {
     return .unchanged
   }
 
+  /// Performs an operation. `protectsOwners` comes from the cluster's settings, since a swarm's
+  /// scope keeps the protocol version of its genesis.
   mutating func execute(
-    _ operation: ControlOperation, _ notices: inout [ControlNotice]
+    _ operation: ControlOperation, protectsOwners: Bool, _ notices: inout [ControlNotice]
   ) -> ControlResult {
     let before = revision
-    let outcome = perform(operation, &notices)
+    let outcome = perform(operation, protectsOwners: protectsOwners, &notices)
     precondition(revision - before <= 1, "a command that made \(revision - before) revisions")
     if let newest = history.events.last?.key.revision, newest > before {
       history.trim(to: bounds)
@@ -185,11 +195,12 @@ package struct ControlState: Sendable {
   }
 
   private mutating func perform(
-    _ operation: ControlOperation, by agent: AgentID? = nil, _ notices: inout [ControlNotice]
+    _ operation: ControlOperation, by agent: AgentID? = nil, protectsOwners: Bool,
+    _ notices: inout [ControlNotice]
   ) -> ControlOutcome {
     switch operation {
     case .put(let key, let value, let condition, let lease):
-      put(key, value, condition, lease, by: agent)
+      put(key, value, condition, lease, by: agent, takesOver: agent == nil && protectsOwners)
     case .delete(let key, let version): delete(key, version)
     case .grantLease(let ttlMilliseconds): grantLease(ttlMilliseconds, by: agent, &notices)
     case .renewLease(let lease): renewLease(lease, &notices)
@@ -213,8 +224,8 @@ package struct ControlState: Sendable {
     case .setBackupRecipients(let keys): setBackupRecipients(keys)
     case .setSuspension(let agent, let isSuspended): setSuspension(agent, isSuspended)
     case .asAgent(let agent, let operation):
-      refusal(of: operation, by: agent).map { .refused($0) }
-        ?? perform(operation, by: agent, &notices)
+      refusal(of: operation, by: agent, protectsOwners: protectsOwners).map { .refused($0) }
+        ?? perform(operation, by: agent, protectsOwners: protectsOwners, &notices)
     case .member(let command): perform(command)
     case .inSwarm(let number, let operation): execute(operation, in: number, &notices)
     case .createSwarm(let plan):

@@ -76,6 +76,21 @@ extension APIProblem {
         .idempotencyMismatch,
         "the Idempotency-Key was used for a different command; retry that one or use a new key")
     case .notOwner: return .notOwner
+    case .foreignLease:
+      return APIProblem(
+        .forbidden,
+        "the lease belongs to another agent or to the operator; grant your own with"
+          + " POST /v1/leases, or have the operator end this one with DELETE /v1/leases/{leaseId}")
+    case .leasedKey:
+      return APIProblem(
+        .forbidden,
+        "the key is attached to another caller's lease; wait until that ends, or have the operator"
+          + " run 'swarmoracle kv delete KEY'")
+    case .operatorKey:
+      return APIProblem(
+        .forbidden,
+        "only the operator can change a key that the operator wrote; use another key, or have the"
+          + " operator run 'swarmoracle kv delete KEY', after which agents can create it")
     case .swarm(let refusal): return APIProblem(refusal)
     case .member(let refusal):
       return APIProblem(refusal == .unknown ? .notFound : .changeRefused, "\(refusal)")
@@ -106,7 +121,8 @@ extension APIProblem {
       case .tooManySuspensions: "the maximum number of suspended agents is reached"
       case .conditionFailed, .lockTaken, .leaseUnknown, .notHolder, .staleToken, .memberRemoved,
         .lastVoter, .leaseOutOfRange, .settingOutOfRange, .idempotencyReused, .stale,
-        .sessionExpired, .tooManyNames, .notOwner, .suspended, .swarm, .member:
+        .sessionExpired, .tooManyNames, .notOwner, .foreignLease, .leasedKey, .operatorKey,
+        .suspended, .swarm, .member:
         preconditionFailure("\(refusal) is no bound")
       }
     return APIProblem(.limitReached, detail)

@@ -115,13 +115,20 @@ extension ControlHandler {
     _ operation: ControlOperation, commandID id: Identifier<ControlIdempotency>?,
     until deadline: Instant
   ) throws(APIProblem) -> Deferred<ControlResult> {
-    var operation = operation
-    if let agent = context.credentials.agent?.agent, operation.subjects != nil {
-      operation = .asAgent(agent, operation)
+    guard let agent = context.credentials.agent?.agent, operation.subjects != nil else {
+      return try commit(operation, commandID: id, until: deadline)
     }
-    let reply = request { [operation] in
-      .submit($0, operation, idempotencyKey: id, deadline: deadline)
+    return try checkOwnership(of: operation, by: agent, commandID: id, until: deadline).then {
+      () throws(APIProblem) in
+      try commit(.asAgent(agent, operation), commandID: id, until: deadline)
     }
+  }
+
+  private func commit(
+    _ operation: ControlOperation, commandID id: Identifier<ControlIdempotency>?,
+    until deadline: Instant
+  ) throws(APIProblem) -> Deferred<ControlResult> {
+    let reply = request { .submit($0, operation, idempotencyKey: id, deadline: deadline) }
     return try reply.map { reply throws(APIProblem) in
       guard case .result(let result) = reply else { throw .of(reply) }
       if case .refused(let refusal) = result.outcome {

@@ -18,6 +18,8 @@ package protocol ControlBackend: AnyObject {
     completion: @escaping (ControlReply) -> Void)
   /// Queries the local control state, which may be stale.
   func readLocal(_ query: ControlQuery) -> ControlQueryResult
+  /// Whether the local control state has the result of a command with an idempotency key.
+  func hasApplied(_ key: Identifier<ControlIdempotency>) -> Bool
   /// Returns the watch events after a revision: at most `limit`, plus any that share the last one's
   /// revision.
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchResponse

@@ -155,6 +155,8 @@ extension TestNode: ControlBackend {
 
   func readLocal(_ query: ControlQuery) -> ControlQueryResult { control.state.evaluate(query) }
 
+  func hasApplied(_ key: Identifier<ControlIdempotency>) -> Bool { control.state.hasApplied(key) }
+
   var settings: ControlSettings { control.state.settings }
 
   func isSuspended(_ agent: AgentID) -> Bool { control.state.isSuspended(agent) }

@@ -39,6 +39,10 @@ extension ControlState {
 }
 
 extension ControlSettings {
+  /// Whether the state machine protects leases and the operator's keys whatever the setting `keys`
+  /// says, and a key becomes the operator's when the operator writes it.
+  package var protectsOwners: Bool { protocolVersion >= 10 }
+
   /// Turns on `matching` for a swarm that is created under version 9, as release 0.10 does.
   mutating func adoptEarlierDefaults(ofVersion version: UInt64) {
     if version == 9 { self[.matching] = 1 }

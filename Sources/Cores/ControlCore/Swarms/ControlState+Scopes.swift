@@ -37,7 +37,7 @@ extension ControlState {
       return .refused(.swarm(.unknownSwarm))
     }
     (scope.revision, scope.appliedIndex) = (revision, appliedIndex)
-    let result = scope.execute(operation, &notices)
+    let result = scope.execute(operation, protectsOwners: settings.protectsOwners, &notices)
     (revision, scopes[number]) = (result.revision, scope)
     if result.outcome == .settingChanged { swarmsChanged = revision }
     return result.outcome

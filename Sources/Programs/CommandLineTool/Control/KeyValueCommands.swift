@@ -57,7 +57,8 @@ enum KeyValueCommands {
     usage: "KEY [VALUE]",
     details: """
       Without VALUE, or with -, reads the value from standard input: any bytes, up to
-      64 KiB. Exits with 1 if --if-version does not match.
+      64 KiB. Exits with 1 if --if-version does not match. Agents cannot change a key
+      that was written with the operator token.
       """,
     options: ControlTarget.options + [
       .value("if-version", "N", "write only if the key has this version; 0: only if it is absent"),
@@ -108,7 +109,8 @@ enum KeyValueCommands {
     "kv delete", group: .keys, summary: "Delete a key, or all keys with a prefix", usage: "KEY",
     details: """
       Prints the number of deleted keys; a key that does not exist is not an error.
-      --prefix deletes the keys one by one, not atomically.
+      --prefix deletes the keys one by one, not atomically. It names the keys that the
+      caller may not delete, deletes the others, and exits with 1.
       """,
     options: ControlTarget.options + [
       .value("if-version", "N", "delete only if the key has this version"),
@@ -127,11 +129,20 @@ enum KeyValueCommands {
     }
     let client = try ControlTarget(arguments).client()
     let keys = isPrefix ? names(in: try entries(key, arguments, client)) : [key]
-    let count = try keys.count { key in
-      try client.send("DELETE", path(key) + query, key: APIClient.freshKey())["deleted"]?.bool
-        == true
+    var deletedCount = 0
+    var keptCount = 0
+    for key in keys {
+      do {
+        let reply = try client.send("DELETE", path(key) + query, key: APIClient.freshKey())
+        if reply["deleted"] == .bool(true) { deletedCount += 1 }
+      } catch let refusal as APIRefusal where isPrefix && refusal.kind == "forbidden" {
+        console.error("kept '\(ScreenText.sanitized(key))': \(refusal.detail)")
+        keptCount += 1
+      }
     }
-    return AgentCommands.print(["deleted": .number(count)], ["deleted"], arguments, console)
+    let status = AgentCommands.print(
+      ["deleted": .number(deletedCount)], ["deleted"], arguments, console)
+    return keptCount == 0 ? status : ExitStatus.failure
   }
 
   private static let list = Subcommand(

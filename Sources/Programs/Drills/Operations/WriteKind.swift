@@ -24,7 +24,8 @@ struct WriteKind: Sendable {
     memoryFacts, space,
     erasure,
     exportImport, key,
-    lock, webhook, setting, consultation, fieldVote, erasedAgent, erasedQuestion, goneAgent,
+    lock, ownership, webhook, setting, consultation, fieldVote, erasedAgent, erasedQuestion,
+    goneAgent,
   ]
 }
 
@@ -262,6 +263,31 @@ extension WriteKind {
     session.expect(path, status: 404)
     try session.send("DELETE", "/v1/leases/\(lease)")
     session.expect("/v1/leases/\(lease)", status: 404)
+  }
+
+  private static let ownership = WriteKind(
+    name: "a lease and a key with an owner", levels: [.ordered]
+  ) { session in
+    let grant = try session.send("POST", "/v1/leases", ["ttlMilliseconds": .number(3_600_000)])
+    guard let lease = grant["lease"]?.integer else {
+      throw WorkFailure("a lease", lacks: "lease")
+    }
+    let key = "/v1/kv/\(session.name)"
+    let lock = "/v1/locks/\(session.name)"
+    try session.send("PUT", key, ["value": "kept"], as: session.member.operatorToken)
+    session.expect(key) { $0["value"] == "kept" }
+    try session.send("PUT", key + "-leased", ["value": "held", "lease": .number(lease)])
+    try session.send("POST", lock, ["lease": .number(lease)])
+    for path in [key, key + "-leased", "\(lock)?lease=\(lease)", "/v1/leases/\(lease)"] {
+      do {
+        let reply = try session.send("DELETE", path, as: session.fixture.partner.token)
+        // The key is missing if the cluster has just been restored.
+        if reply["deleted"] != .bool(false) {
+          throw WorkFailure("another agent could delete \(path)")
+        }
+      } catch let refusal as APIRefusal where refusal.status == 403 {}
+    }
+    try session.send("DELETE", "/v1/leases/\(lease)")
   }
 
   private static let webhook = WriteKind(name: "a webhook", levels: [.ordered]) { session in

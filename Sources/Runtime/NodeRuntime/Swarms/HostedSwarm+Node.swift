@@ -98,6 +98,11 @@ extension HostedSwarm: SwarmNode {
 
   func readLocal(_ query: ControlQuery) -> ControlQueryResult { readScope { $0.evaluate(query) } }
 
+  func hasApplied(_ key: Identifier<ControlIdempotency>) -> Bool {
+    let stored = tenant == nil ? key : scoped(key)
+    return node.withMachine { $0.control.state.hasApplied(stored) }
+  }
+
   func events(after revision: UInt64, _ filter: ControlFilter, limit: Int) -> ControlWatchResponse {
     readScope { $0.events(after: revision, matching: filter, limit: limit) }
   }
