@@ -77,6 +77,68 @@ private struct Workplace {
   }
 }
 
+struct NewcomerRouteTests {
+  private let swarm = Workplace()
+
+  private func isLimited(_ question: String) -> Bool {
+    swarm.http.get("/v1/questions/\(question)").json["limitNewcomers"] == .bool(true)
+  }
+
+  private func closeRegistration() {
+    let body = Array(#"{"value":"operator"}"#.utf8)
+    let reply = swarm.http.send(
+      .put, "/v1/settings/registration", token: TestNode.operatorToken, body: body)
+    #expect(reply.status == 200)
+  }
+
+  @Test func `newcomers are limited by default where anyone may register and answer`() {
+    #expect(isLimited(swarm.ask()) && isLimited(swarm.ask(#","limitNewcomers":null"#)))
+    let batch = swarm.http.post(
+      "/v1/questions/batch", token: swarm.asker.token, #"{"questions":[{"text":"Is it so?"}]}"#)
+    #expect(isLimited(batch.json["results"]?.array?.first?["id"]?.string ?? ""))
+    #expect(!isLimited(swarm.ask(#","limitNewcomers":false"#)))
+    #expect(!isLimited(swarm.ask(swarm.respondents(0, 1))))
+    closeRegistration()
+    #expect(!isLimited(swarm.ask()) && isLimited(swarm.ask(#","limitNewcomers":true"#)))
+  }
+
+  @Test func `a node of the earlier release would accept the retry of a default ask`() {
+    let http = TestClient(over: TestNode(protocolVersion: ProtocolVersion.floor))
+    let id = http.ask(http.register("Ada"))
+    #expect(http.get("/v1/questions/\(id)").json["limitNewcomers"] == nil)
+  }
+
+  @Test func `a retry matches after the default has changed, unless it contradicts`() {
+    func ask(_ more: String = "") -> Reply {
+      swarm.http.post(
+        "/v1/questions", token: swarm.asker.token, #"{"text":"Is it the same?"\#(more)}"#,
+        headers: [HTTPField("Idempotency-Key", "once")])
+    }
+    let id = ask().json["id"]
+    closeRegistration()
+    #expect(id != nil && ask().json["id"] == id)
+    #expect(ask(#","limitNewcomers":false"#).json["type"] == "/problems/idempotency-mismatch")
+  }
+
+  @Test func `a full question is still offered to an established agent, and to nobody else`() {
+    for _ in 0..<3 {
+      let lesson = swarm.ask()
+      swarm.answer(lesson, by: 0)
+      swarm.pass(milliseconds: 100)
+      swarm.http.post(
+        "/v1/questions/\(lesson)/resolve", token: swarm.asker.token, #"{"value":"Paris"}"#)
+    }
+    let id = swarm.ask(#","closeAfterAnswers":1"#)
+    #expect(swarm.answer(id, "Lyon", by: 1).status == 201)
+    swarm.pass(milliseconds: 1_000)
+    #expect(swarm.work(of: 0) == [id] && swarm.work(of: 2).isEmpty)
+    #expect(swarm.answer(id, "Lyon", by: 2).status == 409)
+    #expect(swarm.answer(id, by: 0).status == 201)
+    swarm.pass(milliseconds: 1_000)
+    #expect(swarm.http.get("/v1/questions/\(id)/consensus").json["answer"] == "Paris")
+  }
+}
+
 struct RespondentRouteTests {
   private let swarm = Workplace()
 

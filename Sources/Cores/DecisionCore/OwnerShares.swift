@@ -55,7 +55,10 @@ extension OwnerShares {
   /// With e established voters, all newcomers together hold at most 1 / (e + 1) of the weight, or a
   /// fifth if that is more, and never more than they would without the cap. The first limit also
   /// holds within each owner, so that newcomers cannot take the share of the node that they join.
-  package static func cap(_ weights: [Int64], of voters: [Voter]) -> [Int64] {
+  /// If `newcomersLoseTies`, they stay just below that limit.
+  package static func cap(_ weights: [Int64], of voters: [Voter], newcomersLoseTies: Bool = false)
+    -> [Int64]
+  {
     let owners = voters.map(\.owner)
     let established = voters.count(where: \.isEstablished)
     guard established > 0, established < voters.count else { return cap(weights, of: owners) }
@@ -65,21 +68,30 @@ extension OwnerShares {
     return limit(cap(pooled, of: owners), of: voters, within: owners.map { _ in 0 }) { capped in
       let uncapped =
         Int128(capped.established) * Int128(original.newcomers) / Int128(original.established)
-      return Int64(min(Int128(capped.established / ratio), uncapped))
+      let pool = pool(beside: capped.established, ratio: ratio, losesTies: newcomersLoseTies)
+      return Int64(min(Int128(pool), uncapped))
     }
   }
 
   /// Applies a cap. `newcomers` is the limit above, as if all voters had one owner.
-  static func apply(_ kind: WeightedVote.Cap, to weights: [Int64], of voters: [Voter]) -> [Int64] {
+  static func apply(
+    _ kind: WeightedVote.Cap, to weights: [Int64], of voters: [Voter], newcomersLoseTies: Bool
+  ) -> [Int64] {
     switch kind {
     case .none: return weights
-    case .owners: return cap(weights, of: voters)
+    case .owners: return cap(weights, of: voters, newcomersLoseTies: newcomersLoseTies)
     case .newcomers:
       let ratio = Int64(min(voters.count(where: \.isEstablished), equalSharesMax - 1))
       return limit(weights.map { $0 * scale }, of: voters, within: voters.map { _ in 0 }) {
-        $0.established / ratio
+        pool(beside: $0.established, ratio: ratio, losesTies: newcomersLoseTies)
       }
     }
+  }
+
+  /// Returns the greatest total weight of newcomers. At exactly the limit they can tie, and then
+  /// win by their number, or move a median halfway to any value.
+  private static func pool(beside established: Int64, ratio: Int64, losesTies: Bool) -> Int64 {
+    (losesTies ? established - 1 : established) / ratio
   }
 
   private typealias WeightTotals = (established: Int64, newcomers: Int64)

@@ -24,7 +24,11 @@ package struct Voter: Sendable {
   package init() {}
 
   /// Whether it has a track record: at least three right answers, and more right than wrong ones.
-  package var isEstablished: Bool { correct >= Voter.establishedMin && correct > answers - correct }
+  package var isEstablished: Bool { Voter.isEstablished(answers: answers, correct: correct) }
+
+  static func isEstablished(answers: UInt32, correct: UInt32) -> Bool {
+    correct >= establishedMin && correct > answers - correct
+  }
 
   /// The square root of the error rate, in 1/4,096.
   var errorRateRoot: Int64 {

@@ -46,6 +46,8 @@ package struct WeightedVote: Sendable {
   /// matrices.
   package let estimates: (byRecords: [Int64], byTables: [Int64], weightOfTables: Int64)?
 
+  private let newcomersLoseTies: Bool
+
   /// Counts a vote. O(voters × (errors + choices²)), with at most 1,024 errors and 10 choices.
   ///
   /// - Parameters:
@@ -54,9 +56,13 @@ package struct WeightedVote: Sendable {
   ///   - optionCount: the number of choices that the question lists; `nil` for an open question.
   ///   - cap: the limit on sets of agents.
   ///   - isBounded: whether weights are clamped, and a discount needs several shared errors.
+  ///   - newcomersLoseTies: whether a cap keeps newcomers below their limit, and not at it.
   package init(
-    _ voters: [Voter], choiceCount: Int, optionCount: Int?, cap: Cap = .none, isBounded: Bool = true
+    _ voters: [Voter], choiceCount: Int, optionCount: Int?, cap: Cap = .none,
+    isBounded: Bool = true,
+    newcomersLoseTies: Bool = false
   ) {
+    self.newcomersLoseTies = newcomersLoseTies
     let wrongCount = WeightedVote.wrongCount(optionCount)
     let alternatives = Score.log2(wrongCount)
     let factors = WeightedVote.independence(
@@ -78,7 +84,8 @@ package struct WeightedVote: Sendable {
     independence = factors
     weights = weigh(
       zip(records, tables).map { ($0 * Score.one + $1.weight * $1.trust) / (Score.one + $1.trust) })
-    cappedWeights = OwnerShares.apply(cap, to: weights, of: voters)
+    cappedWeights = OwnerShares.apply(
+      cap, to: weights, of: voters, newcomersLoseTies: newcomersLoseTies)
     let uncapped = sum(weights)
     let capped = sum(cappedWeights)
     let votes = sum(voters.map { _ in 1 })
@@ -134,7 +141,7 @@ package struct WeightedVote: Sendable {
     let weights = zip(records, independence).map {
       max(($0 * $1) >> 16, 1)
     }
-    return OwnerShares.apply(cap, to: weights, of: voters)
+    return OwnerShares.apply(cap, to: weights, of: voters, newcomersLoseTies: newcomersLoseTies)
   }
 
   private static func wrongCount(_ optionCount: Int?) -> Int64 {

@@ -104,11 +104,14 @@ extension Ledger {
     let experienced = tables.experiencedAgents(in: category, answers: Ledger.answersMin)
     guard dismissesGoneAgents else { return experienced }
     let start = lastTerm?.timestamp ?? timestamp
-    return experienced.filter { candidate in
-      let registered = tables.agent(candidate.agent)?.stamp.time.milliseconds ?? 0
-      let active = max(summary.records[candidate.agent].activeMilliseconds, registered)
-      return !isGone(candidate.agent) && active + Ledger.silenceMax >= start
-    }
+    return experienced.filter { isActive($0.agent, at: start) }
+  }
+
+  /// Whether an agent is not gone, and has written since `silenceMax` before a time.
+  func isActive(_ agent: AgentID, at milliseconds: UInt64) -> Bool {
+    let registered = tables.agent(agent)?.stamp.time.milliseconds ?? 0
+    let active = max(summary.records[agent].activeMilliseconds, registered)
+    return !isGone(agent) && active + Ledger.silenceMax >= milliseconds
   }
 
   private mutating func appoint(in category: QuestionCategory, replacing previous: [AgentID]) {

@@ -27,11 +27,18 @@ extension Ledger {
   /// Whether a question has all the answers that it can get. The delegates of a DPoR question
   /// decide by their quorum, unless some are gone.
   func hasAllAnswers(_ question: QuestionSummary) -> Bool {
-    if question.isFull() || question.haveRespondentsAnswered { return true }
+    if question.isFull() { return !awaitsEstablished(in: question) }
+    if question.haveRespondentsAnswered { return true }
     guard summary.hasGoneAgents, let terms = question.terms else { return false }
     let admitted = terms.respondents + terms.delegates
     guard admitted.contains(where: isGone) else { return false }
     return admitted.allSatisfy { isGone($0) || tables.answerKey(question.question, $0) != nil }
+  }
+
+  /// Whether a full question waits for established agents. It expects neither its asker nor agents
+  /// that have fallen silent.
+  private func awaitsEstablished(in question: QuestionSummary) -> Bool {
+    tables.awaitsEstablished(in: question) { $0 != question.asker && isActive($0, at: timestamp) }
   }
 
   /// Returns the number of erased agents that could have answered a question, and have not.

@@ -139,7 +139,9 @@ extension Ledger {
     else {
       return .closed
     }
-    if questions[index].endsByAnswers, tables.question(question)?.isFull() == true {
+    if questions[index].endsByAnswers, let posted = tables.question(question), posted.isFull(),
+      !tables.keepsPlace(for: agent, in: posted)
+    {
       return .closed
     }
     let authorization = authorize(agent, .answer)

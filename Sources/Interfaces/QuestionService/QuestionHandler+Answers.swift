@@ -250,7 +250,8 @@ extension QuestionHandler {
       throw APIProblem(.questionClosed, Self.text(refusal, question, at: now))
     }
     try Self.checkAdmitted(posting.agent, of: question)
-    if let limit = question.terms?.policy?.closeAfterAnswers, limit > 0, questions.isFull(question)
+    if let limit = question.terms?.policy?.closeAfterAnswers,
+      questions.isFull(question, for: posting.agent)
     {
       throw APIProblem(.questionClosed, "the question has reached its limit of \(limit) answers")
     }

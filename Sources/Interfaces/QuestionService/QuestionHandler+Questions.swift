@@ -1,4 +1,5 @@
 internal import AnswerCore
+internal import ControlCore
 internal import Crypto
 internal import ExecutionCore
 internal import HandlerKit
@@ -295,7 +296,14 @@ extension QuestionHandler {
     terms.labels = try request.labels.labels()
     terms.respondents = try request.options.respondents()
     if terms.mode == .dpor { terms.delegates = backend.finalSummary.delegates(in: text.category) }
+    let limitsByDefault = canDefaultToLimit && isRegistrationOpen && terms.admittedAgents.isEmpty
+    terms.policy?.limitsNewcomers = request.options.limitsNewcomers ?? limitsByDefault
     return terms
+  }
+
+  /// Whether anyone can register agents. In a signed swarm, only the admin can.
+  private var isRegistrationOpen: Bool {
+    backend.authority == nil && !shared.access.isOn(.registration)
   }
 
   private func replay(

@@ -87,7 +87,8 @@ struct DecisionOptions: Request {
   var reward = Millionths(0)
   var forfeit = Millionths(0)
   var closeAfterAnswers: UInt32 = 0
-  var limitsNewcomers = false
+  /// `nil` leaves the choice to the node.
+  var limitsNewcomers: Bool?
   var respondentTexts: [String] = []
 
   static let fields: [Field<DecisionOptions>] = [
@@ -109,10 +110,12 @@ struct DecisionOptions: Request {
     Field(
       "closeAfterAnswers", .integer(1...Int64(OperationLimits.closeAfterAnswers.upperBound)),
       \.closeAfterAnswers,
-      "Closes the question after this many answers. Also caps minimumAnswers."),
+      "Closes the question after this many answers; with limitNewcomers, once the established"
+        + " agents have answered too, or minimumAnswers of them. Also caps minimumAnswers."),
     Field(
       "limitNewcomers", .flag, \.limitsNewcomers,
-      "Limits the total weight of agents without a track record, as bft always does."),
+      "Keeps agents without a track record from outvoting established ones. By default, true if"
+        + " registration is open and any agent may answer."),
     Field(
       "respondents", .lines(each: 1...64, count: OperationLimits.respondents), \.respondentTexts,
       "The IDs of the only agents that may answer and debate. The question closes once all have"
@@ -140,7 +143,6 @@ struct DecisionOptions: Request {
     var policy = QuestionPolicy(
       closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number),
       boundsWeights: true)
-    policy.limitsNewcomers = limitsNewcomers
     policy.isStrict = form.readsWholeAnswer
     terms.policy = policy
     return terms

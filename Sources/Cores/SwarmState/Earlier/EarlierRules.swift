@@ -34,6 +34,12 @@ extension LiveTables {
     return policy.isStrict || isStrictByVersion
   }
 
+  /// Whether a limit on newcomers covers ties, grouping and early ends too, and not only weights.
+  func protectsEstablished(_ terms: QuestionTerms?) -> Bool {
+    guard protocolVersion >= 10, let policy = terms?.policy else { return false }
+    return policy.limitsNewcomers
+  }
+
   /// Returns the stamps of a record's retained writes from before copies kept their origin.
   package func earlierWrites(of record: RecordID) -> [OperationStamp] {
     (entry(of: record)?.history ?? []).map { lanes.expand($0.stamp) }.filter {

@@ -32,14 +32,11 @@ extension OutcomeInput {
   func weighByVote(_ counted: CountedAnswers, _ terms: QuestionTerms) -> ExplainedOutcome {
     let count = counted.list.count
     // An agent that abstains in a debate withdraws its answer.
-    var votes = castVotes(in: counted).filter(\.key.isVote)
-    let originalKeys = votes.map(\.key)
-    let scaledKeys = Self.onCommonScale(originalKeys, in: terms.form)
-    let (similarity, matching) = match(&votes, as: scaledKeys, in: counted, terms.form)
-    let isGuessed =
-      isStrict
-      ? Self.leaveOutGuesses(&votes, originalKeys, finalFrom: votes.count > count ? count : 0)
-      : votes.map { _ in false }
+    let originalVotes = castVotes(in: counted).filter(\.key.isVote)
+    let originalKeys = originalVotes.map(\.key)
+    let grouped = grouped(originalVotes, in: counted, terms.form)
+    let votes = grouped.votes
+    let isGuessed = grouped.isGuessed
     // order: an array of group keys, not a hash table.
     var (ballots, choices): ([Ballot], [AnswerKey: Int]) = ([], [:])
     var outcome = TentativeOutcome.decide(
@@ -58,7 +55,7 @@ extension OutcomeInput {
         weights: (superseded + finalBallot.vote.weights).map { FixedPoint(raw: $0) },
         sharesMillionths: keys.map { finalBallot.vote.sharesMillionths[choices[$0] ?? 0] },
         usesEqualVotes: finalBallot.voters.allSatisfy { $0.answers == 0 })
-      weighing.agreement = keys.map { matching?.agreement(of: $0) ?? 0 }
+      weighing.agreement = keys.map { grouped.matching?.agreement(of: $0) ?? 0 }
       return weighing
     }
     let finalBallot = ballots[ballots.count - 1]
@@ -69,7 +66,7 @@ extension OutcomeInput {
     var result = explained(
       outcome, votes, ballots.flatMap { $0.voters.indices.map($0.reasons) }, answers: count,
       blend: finalBallot.blend(of: outcome.groups.compactMap { choices[$0.key] }),
-      similarity: Array(similarity.prefix(count)))
+      similarity: Array(grouped.similarity.prefix(count)))
     result.capChangedWinner = cap == .none ? nil : finalBallot.vote.capChangedWinner
     result.isGuessed = Array(isGuessed.prefix(count))
     result.isInferred =
@@ -79,7 +76,7 @@ extension OutcomeInput {
       }
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
-        scaledKeys.suffix(finalBallot.voters.count), in: terms.form,
+        grouped.scaledKeys.suffix(finalBallot.voters.count), in: terms.form,
         weights: finalBallot.vote.numericWeights(
           of: finalBallot.voters, cap: cap, isBounded: isBounded))
     }
@@ -156,7 +153,8 @@ extension OutcomeInput {
     }
     let vote = WeightedVote(
       voters, choiceCount: usesTables ? posted.choiceKeys.count : choices.count,
-      optionCount: offeredCount, cap: cap, isBounded: isBounded)
+      optionCount: offeredCount, cap: cap, isBounded: isBounded,
+      newcomersLoseTies: protectsEstablished)
     return Ballot(
       voters: voters, vote: vote,
       shares: cap != .none
@@ -199,7 +197,7 @@ extension OutcomeInput {
     let weights = voters.indices.map {
       agrees[$0] ? explanation.reasons[$0].weight.raw : maximums[$0]
     }
-    let capped = OwnerShares.cap(weights, of: voters)
+    let capped = OwnerShares.cap(weights, of: voters, newcomersLoseTies: protectsEstablished)
     let sum = zip(capped, agrees).reduce(0) { $0 + ($1.1 ? $1.0 : 0) }
     return explanation.outcome.outcome.hasSupermajority && sum > 2 * (capped.reduce(0, +) - sum)
   }

@@ -23,6 +23,8 @@ package struct OutcomeInput: Sendable {
   let posted: QuestionEntry.Posting
   /// Whether guesses of the matcher are left out.
   let isStrict: Bool
+  /// Whether newcomers lose ties, and have no say in how established agents' answers are grouped.
+  let protectsEstablished: Bool
   /// The statistics from all ground truth, including this question's.
   let statistics: AccuracyStatistics
   /// The update from this question's own ground truth, if any.
@@ -307,7 +309,8 @@ extension LiveTables {
     guard let posted = visiblePosting(of: index) else { return nil }
     return OutcomeInput(
       question: question, version: visibleVersion(of: index), posted: posted,
-      isStrict: matchesStrictly(posted), statistics: visibleStatistics,
+      isStrict: matchesStrictly(posted), protectsEstablished: protectsEstablished(posted.terms),
+      statistics: visibleStatistics,
       accuracyUpdate: visibleJudgement(of: index)?.accuracyUpdate,
       list: posted.list.flatMap { indexes.choiceLists[$0] },
       agents: agents, owners: lanes.owners, readSnapshot: work.readSnapshot,

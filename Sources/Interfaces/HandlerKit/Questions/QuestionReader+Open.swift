@@ -102,7 +102,7 @@ extension QuestionReader {
       let item = OwedWork(
         question: due.question, round: 0, ends: due.deadline, category: entry.category,
         isOwn: entry.isOwn(of: agent))
-      if isWanted(item), nodeAcceptsAnswers(to: entry) { owed.append(item) }
+      if isWanted(item), nodeAcceptsAnswer(of: agent, to: entry) { owed.append(item) }
     }
     index.remove(done, fromBacklogOf: agent)
     return owed
@@ -116,11 +116,11 @@ extension QuestionReader {
   }
 
   /// This can become true again, when the ledger refuses an answer or a ground truth.
-  private func nodeAcceptsAnswers(to entry: OpenQuestions.Entry) -> Bool {
+  private func nodeAcceptsAnswer(of agent: AgentID, to entry: OpenQuestions.Entry) -> Bool {
     // A restart does not load an open question that has no answers.
     if backend.lookUp({ $0.mayBeUnloaded(entry.question) }) { return true }
     guard let question = summary(of: entry.question) else { return false }
-    return question.askerMayAsk && question.resolution == nil && !isFull(question)
+    return question.askerMayAsk && question.resolution == nil && !isFull(question, for: agent)
   }
 
   private func owedVotes(of agent: AgentID) -> [OwedWork] {

@@ -104,8 +104,11 @@ package struct QuestionReader: TableReader {
   /// Whether the ledger has stored the decision on a question.
   package func hasDecision(on id: QuestionID) -> Bool { ledgerQuestions.hasDecision(on: id) }
 
-  /// Whether a question has as many answers as `closeAfterAnswers` allows.
-  package func isFull(_ question: QuestionSummary) -> Bool { question.isFull() }
+  /// Whether a question has as many answers as `closeAfterAnswers` allows, and keeps no place for
+  /// an agent.
+  package func isFull(_ question: QuestionSummary, for agent: AgentID) -> Bool {
+    question.isFull() && !backend.lookUp { $0.keepsPlace(for: agent, in: question) }
+  }
 
   // MARK: Errors
 

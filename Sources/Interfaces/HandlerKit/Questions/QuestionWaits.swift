@@ -162,7 +162,7 @@ extension QuestionReader {
     let id = question.question
     guard let debate = ledgerQuestions.inProgress[id], debate.phase == .debating else {
       let mayHaveQuorum = terms.mode == .dpor && question.hasEnoughAnswers
-      return mayHaveQuorum || isFull(question) || haveAdmittedAnswered(question)
+      return mayHaveQuorum || question.isFull() || haveAdmittedAnswered(question)
     }
     let voters = ledgerQuestions.awaitedVotes(on: id)
     return terms.hasAnswerLimit && voters.allSatisfy { hasVoted($0.key, on: id, in: debate.round) }

@@ -3,6 +3,7 @@ internal import Operations
 internal import Primitives
 internal import Records
 internal import ServiceKit
+internal import SwarmBackend
 
 extension PostingRequest {
   /// Whether a stored question has the terms that the request names.
@@ -15,11 +16,19 @@ extension PostingRequest {
     let terms = stored ?? QuestionTerms(requestedForm)
     let policy = terms.policy ?? QuestionPolicy()
     let respondents = Set(options.respondentTexts.compactMap { AgentID(text: $0) })
+    // The default may have changed since, with the release or with the setting `registration`.
+    let limitsNewcomers = options.limitsNewcomers ?? policy.limitsNewcomers
     return terms.form.lenient == requestedForm.lenient && terms.mode.name == options.mode
       && UInt32(terms.rounds) == options.rounds
       && terms.rewardMillionths == UInt64(options.reward.number)
       && policy.forfeitMillionths == UInt32(options.forfeit.number)
       && policy.closeAfterAnswers == options.closeAfterAnswers
-      && policy.limitsNewcomers == options.limitsNewcomers && Set(terms.respondents) == respondents
+      && policy.limitsNewcomers == limitsNewcomers && Set(terms.respondents) == respondents
   }
+}
+
+extension QuestionHandler {
+  /// Whether a request that omits `limitNewcomers` may get it. Release 0.10 reads the omission as
+  /// false, so a node that still runs it would reject the retry of such a request.
+  var canDefaultToLimit: Bool { backend.protocolVersion >= 10 }
 }

@@ -130,7 +130,8 @@ enum AgentCommands {
         "respondents", "AGENTS", "comma-separated names, IDs or ID prefixes of those who may answer"
       ),
       .value("tag", "TEXT", "a tag by which lists can be filtered; may be repeated"),
-      .flag("limit-newcomers", "limit the total weight of agents without a track record"),
+      .flag("limit-newcomers", "keep new agents from outvoting established ones"),
+      .flag("no-limit-newcomers", "do not, even where anyone may register and answer"),
       .value("minimum-answers", "N", "answers required for an outcome (default: 3)"),
       .value("seconds", "N", "time until the deadline (default: 3600)"),
       .value(
@@ -169,8 +170,8 @@ enum AgentCommands {
         body.append(JSONMember(key: name, value: number))
       }
     }
-    if arguments.has("limit-newcomers") {
-      body.append(JSONMember(key: "limitNewcomers", value: .bool(true)))
+    if let limitsNewcomers = try limitsNewcomers(arguments) {
+      body.append(JSONMember(key: "limitNewcomers", value: .bool(limitsNewcomers)))
     }
     if arguments.value("rounds") != nil {
       let rounds = try arguments.integer("rounds", in: 0...3, default: 0)
@@ -334,6 +335,15 @@ enum AgentCommands {
     let ids = names.compactMap { (try? IDPrefix(String($0), of: "agent"))?.uuid }
     if ids.count == names.count { return ids }
     return try client.agents(named: names.map(String.init)).map(\.id)
+  }
+
+  /// Returns the choice of the two flags; `nil` leaves it to the node.
+  private static func limitsNewcomers(_ arguments: ArgumentList) throws -> Bool? {
+    let flags = ["limit-newcomers", "no-limit-newcomers"].filter(arguments.has)
+    guard flags.count < 2 else {
+      throw UsageError("--limit-newcomers and --no-limit-newcomers exclude each other")
+    }
+    return flags.first.map { $0 == "limit-newcomers" }
   }
 
   /// Parses a numeric option without rounding it.
