@@ -6,6 +6,7 @@ import Platform
 import Primitives
 import Records
 import Testing
+import Wire
 
 /// A restore from the archives of several nodes takes the newest of everything.
 struct ArchiveSelectionTests {
@@ -69,6 +70,29 @@ struct ArchiveSelectionTests {
     var options = ArchiveSet.Options()
     options.untilMilliseconds = minute.map(time)
     return try ClusterArchives([folder.path], options).set(of: Genesis.swarmName)
+  }
+
+  @Test(arguments: [false, true])
+  func `an origin records whether omissions are a failure`(mustBeComplete: Bool) throws {
+    let origin = ArchiveOrigin(
+      node: NodeID(key: .zero), security: [.tls], height: 1, control: ControlPosition(revision: 1),
+      mustBeComplete: mustBeComplete)
+    #expect(origin.encoded[32] == (mustBeComplete ? 0x81 : 0x01))
+    #expect(try ArchiveOrigin(decoding: origin.encoded) == origin)
+  }
+
+  @Test func `the archives of two nodes have different names, and are found in their directories`()
+    throws
+  {
+    let archives = try write([Backup(node: 1, minute: 1), Backup(node: 2, minute: 1)])
+    #expect(archives.allSatisfy { $0.fileName.contains("Z_") })
+    #expect(Set(archives.map { $0.fileName.split(separator: "_").first }).count == 1)
+    for (number, archive) in archives.enumerated() {
+      let directory = folder.file("node-\(number)/backups")
+      try Files.makeDirectory(directory)
+      try Files.move(archive.path, to: "\(directory)/\(archive.fileName)")
+    }
+    #expect(try ClusterArchives([folder.path], .init()).catalog.archives.count == 2)
   }
 
   private func damage(_ archive: ArchiveSummary, _ damage: Damage) throws {

@@ -192,6 +192,7 @@ class Lifecycle(Case):
         shown = json.loads(self.tool("swarm show new -o json"))
         self.assertEqual((shown["encrypted"], shown["hosts"][0]["name"]), (True, "node-1"))
         self.assertIn("node-2 has no master key", self.tool("swarm health new", 1))
+        self.tool("settings backupRecipients none --swarm main --dir swarm")
         self.assertIn("needs encrypted backups", self.tool("backup create swarm/node-1 --swarm new --to b", 1))
         with next(self.node.glob("data/swarms/new-*/keys")).open("rb") as keys:
             self.tool("swarm terminate new --force")

@@ -273,7 +273,9 @@ class Markers(ErasureCase):
         return markers(str([database.query(f"TABLE {table['tablename']}") for table in tables]).encode())
 
     def archived(self, name):
-        self.tool(f"backup create swarm/node-1 --full --to {name}")
+        # Only an unencrypted archive can be searched.
+        self.tool("settings backupRecipients none --swarm main --dir swarm")
+        self.tool(f"backup create swarm/node-1 --full --to {name} --allow-incomplete")
         return set().union(*markers_by_file(self.home / name).values())
 
     def test_every_marker_is_found_before_an_erasure_and_none_after(self):

@@ -6,6 +6,7 @@
 import hashlib
 import json
 import shutil
+import subprocess
 import tempfile
 import time
 import unittest
@@ -13,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import httpx2
-from local_cluster import HTTP, ClusterCase, eventually, node_settings
+from local_cluster import HTTP, PROGRAM, ClusterCase, eventually, node_settings
 from ports import reserve_base_port
 from swarmoracle import SwarmOracle
 
@@ -249,8 +250,10 @@ class Backups(RecoveryCase):
         for _ in range(2):
             paths += self.write(agent, "quorum", 2)
             self.tool("backup create swarm --all --to archives")
-        self.assertIn("missing: the swarm orders", self.tool("backup create swarm/node-1 --all --to partial", 1))
-        self.assertIn("orders: missing", self.tool("backup verify partial --all --secret backup.secret", 1))
+        self.assertIn("missing: the swarm orders", self.tool("backup create swarm/node-1 --to partial", 1))
+        self.tool("backup create swarm/node-1 --to partial --allow-incomplete")
+        self.assertIn("orders: missing", self.tool("backup verify partial --secret backup.secret", 1))
+        self.tool("backup verify partial --secret backup.secret --allow-incomplete")
         verify = "backup verify archives --all --secret backup.secret -o json"
         self.assertGreaterEqual(json.loads(self.tool(verify))["swarms"]["orders"]["pendingOperations"], 4)
         self.assertEqual(json.loads(self.tool(f"{verify} --final-only"))["swarms"]["orders"]["pendingOperations"], 0)
@@ -287,9 +290,107 @@ class Backups(RecoveryCase):
         self.assertEqual(self.call(("copy", agent[1]), "POST", f"/webhooks/{hook}/resend")["state"], "delivering")
 
 
+class BackupKeys(RecoveryCase):
+    def recipients(self, directory="swarm"):
+        return json.loads(self.tool(f"settings --dir {directory} -o json"))["settings"]["backupRecipients"]
+
+    def schedule(self, **settings):
+        with node_settings(self.home / "swarm/node-1") as stored:
+            stored |= {"backup": {"directory": "backups", "everySeconds": 1, "keepRemovedSwarms": False}} | settings
+        self.tool("cluster stop 1")
+        self.tool("cluster start 1")
+
+    def conditions(self):
+        return str(HTTP.get(f"{self.apis[0]}/v1/status").json()["troubles"])
+
+    def test_a_local_cluster_returns_with_no_option_after_its_directory_is_deleted(self):
+        self.start("1")
+        recipient = self.tool("backup key swarm/backup.secret").strip()
+        self.assertEqual(self.recipients(), [recipient])
+        agents = self.register("main"), self.create("orders")
+        paths = [self.write(agent, "final") for agent in agents]
+        self.tool("backup create swarm/node-1 --to archives")
+        self.tool("cluster down")
+        shutil.rmtree(self.home / "swarm")
+        elsewhere = {"XDG_CONFIG_HOME": str(self.home / "elsewhere")}
+        self.assertIn("backup.secret", self.tool("backup verify archives", 1, **elsewhere))
+        self.start("1 --from archives")
+        for agent, written in zip(agents, paths):
+            self.check(agent, written)
+        self.assertEqual(self.recipients(), [recipient])
+        self.tool("backup create swarm --to again", **elsewhere)
+        report = json.loads(self.tool("backup verify again -o json", **elsewhere))
+        self.assertEqual((report["memories"], report["swarms"]["orders"]["memories"]), (1, 1))
+
+    def test_a_replaced_key_stays_replaced_after_a_restart(self):
+        self.start("1")
+        self.write(self.register("main"), "final")
+        self.encrypt_backups()
+        self.tool("cluster stop 1")
+        self.tool("cluster start 1")
+        self.tool("backup create swarm --to archives")
+        self.assertIn("other recipients", self.tool("backup verify archives --secret swarm/backup.secret", 1))
+        self.tool("backup verify archives --secret backup.secret")
+
+    def test_a_schedule_without_a_key_saves_the_rest_and_says_how_to_make_one(self):
+        self.start("1")
+        self.tool("settings backupRecipients none --dir swarm")
+        agent = self.register("main")
+        self.tool("backup create swarm --to before")
+        self.tool("backup verify before")
+        self.write(agent, "final")
+        self.schedule()
+        eventually(lambda: "backup-incomplete" in self.conditions())
+        self.assertIn("settings backupRecipients", self.conditions())
+        self.assertIn("no backup key", self.tool("doctor swarm", 1))
+        self.assertIn("1 memories is not in this backup", self.tool("backup verify swarm/node-1/backups", 1))
+        self.encrypt_backups()
+        eventually(lambda: self.tool("backup verify swarm/node-1/backups --secret backup.secret"), 20, AssertionError)
+        eventually(lambda: "backup-incomplete" not in self.conditions())
+
+    def test_an_encrypted_node_writes_no_plain_archive(self):
+        self.start("1 --encrypt")
+        self.tool("settings backupRecipients none --dir swarm")
+        self.schedule()
+        eventually(lambda: "backup-incomplete" in self.conditions())
+        self.assertIn("backup key", self.tool("backup create swarm --to archives --allow-incomplete", 1))
+        self.tool("cluster down")
+        self.assertIn("backup key", self.tool("backup create swarm/node-1 --to archives --allow-incomplete", 1))
+        self.assertEqual(list(self.home.rglob("*.soar*")), [])
+
+    def test_an_invited_node_has_the_key_and_the_schedule(self):
+        self.start("1")
+        self.schedule()
+        self.write(self.register("main"), "final")
+        self.tool("member add 127.0.0.1 --to second.invitation")
+        self.tool("node join second.invitation --dir swarm/node-2 --no-start")
+        with node_settings(self.home / "swarm/node-2") as settings:
+            settings["backup"]["everySeconds"] = 1
+        command = [PROGRAM, "node", "start", "--dir", self.home / "swarm/node-2"]
+        node = subprocess.Popen(command, stderr=subprocess.DEVNULL)
+        self.addCleanup(node.wait)
+        self.addCleanup(node.terminate)
+        verify = "backup verify swarm/node-2/backups -o json"
+        eventually(lambda: json.loads(self.tool(verify))["memories"] == 1, 60, AssertionError)
+
+    def test_the_backups_of_a_terminated_swarm_go_with_its_trash(self):
+        self.start("1")
+        self.schedule()
+        for name in "kept", "gone":
+            self.create(name)
+        self.tool("swarm terminate gone")
+        backups = self.home / "swarm/node-1/backups"
+        eventually(lambda: list(self.home.glob("swarm/node-1/data/trash/gone-*")))
+        self.assertTrue(list(backups.glob("gone-*/*.soar")))
+        self.schedule(trashDays=0)
+        eventually(lambda: not list(backups.glob("gone-*")))
+        self.assertTrue(list(backups.glob("kept-*")))
+
+
 class Health(RecoveryCase):
     def test_failing_backups_show_at_every_node_and_stop_a_termination(self):
         self.start("3 --encrypt")
+        self.tool("settings backupRecipients none --dir swarm")
         with node_settings(self.home / "swarm/node-2") as settings:
             settings["backup"] = {"directory": str(self.home / "backups")}
         self.tool("cluster stop 2")

@@ -120,10 +120,15 @@ struct MemoryBackupTests {
     node.send(SIGTERM)
     #expect(node.waitForExit() == 0)
     let (directory, archives) = (swarm.members[0].directory, "\(swarm.root)/archives")
-    let plain = try run("backup", "create", directory, "--to", archives)
-    #expect(plain.status == 0 && plain.text.contains("omits the content of all memories"))
+    let refused = try run("backup", "create", directory, "--to", archives)
+    #expect(refused.status == 1 && refused.text.contains("settings backupRecipients"))
+    #expect(Files.namesIfReadable(in: archives).isEmpty)
+    let plain = try run("backup", "create", directory, "--to", archives, "--allow-incomplete")
+    #expect(plain.status == 0 && plain.text.contains("missing space"), "\(plain.text)")
+    #expect(try run("backup", "create", directory, "--to", archives).status == 1, "nothing is new")
     let without = try run("backup", "verify", archives)
-    #expect(without.status == 0 && without.text.contains("1 memories is not in this backup"))
+    #expect(without.status == 1 && without.text.contains("1 memories is not in this backup"))
+    #expect(try run("backup", "verify", archives, "--allow-incomplete").status == 0)
 
     let path = "\(directory)/\(NodeSettings.fileName)"
     var settings = try NodeSettings(contentsOf: path)

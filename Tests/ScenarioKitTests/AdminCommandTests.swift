@@ -145,8 +145,10 @@ import Testing
     var command = BackupOptions()
     command.directory = "/b"
     command.isFull = true
+    command.allowsIncomplete = true
     #expect(
-      try AdminCommand(AdminRequests.backup(to: "/b", isFull: true, recipients: []))
+      try AdminCommand(
+        AdminRequests.backup(to: "/b", isFull: true, allowsIncomplete: true, recipients: []))
         == .backup(command))
   }
 

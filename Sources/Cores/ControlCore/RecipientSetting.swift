@@ -1,4 +1,4 @@
-internal import Primitives
+package import Primitives
 internal import Wire
 
 /// The setting `backupRecipients`, which is a list of public keys and therefore not a
@@ -31,6 +31,13 @@ extension ControlCoder {
 }
 
 extension ControlState {
+  /// Adds a recipient to an initial state, before any Raft log exists. In a full list, it replaces
+  /// the last one.
+  package mutating func addInitialRecipient(_ key: Digest) {
+    let others = settings.backupRecipients.filter { $0 != key }
+    settings.backupRecipients = (others.prefix(RecipientSetting.countMax - 1) + [key]).sorted()
+  }
+
   mutating func setBackupRecipients(_ keys: [Digest]) -> ControlOutcome {
     if settings.backupRecipients == keys { return .unchanged }
     advance()

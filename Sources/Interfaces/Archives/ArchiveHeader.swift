@@ -56,9 +56,12 @@ package struct ArchiveHeader: Hashable, Sendable {
     self.origin = origin
   }
 
-  /// Returns the file name for a Unix time: `CLUSTER-20261221T003000Z-full.soar`.
+  /// Returns the file name for a Unix time: `CLUSTER-20261221T003000Z_NODE-full.soar`. The node
+  /// keeps the archives of several apart in one directory.
   func fileName(milliseconds: UInt64) -> String {
-    "\(name)-\(Self.timeInName(milliseconds))-\(isFull ? "full" : "inc")\(ArchiveFormat.suffix)"
+    let writer = origin.map { "_\($0.node.key.hexadecimal.prefix(8))" } ?? ""
+    let kind = isFull ? "full" : "inc"
+    return "\(name)-\(Self.timeInName(milliseconds))\(writer)-\(kind)\(ArchiveFormat.suffix)"
   }
 
   /// Returns a Unix time as file names have it, which sorts like the time.

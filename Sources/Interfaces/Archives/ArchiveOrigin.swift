@@ -59,13 +59,23 @@ package struct ControlPosition: Hashable, Sendable {
 /// It is part of the header, so that a restore can choose among archives without reading them, and
 /// can tell what a damaged one held.
 package struct ArchiveOrigin: Hashable, Sendable {
+  /// The flag for `mustBeComplete`. It shares the byte of the protections, whose unknown bits every
+  /// reader accepts.
+  private static let completenessBit: UInt8 = 0x80
+
   package let node: NodeID
   package let security: NodeSecurity
   /// The archive's last height.
   package let height: UInt64
   package let control: ControlPosition
+  /// Whether its writer treats omitted memories and swarms as a failure, so that a reader must too.
+  package let mustBeComplete: Bool
 
-  package init(node: NodeID, security: NodeSecurity, height: UInt64, control: ControlPosition) {
+  package init(
+    node: NodeID, security: NodeSecurity, height: UInt64, control: ControlPosition,
+    mustBeComplete: Bool = true
+  ) {
+    self.mustBeComplete = mustBeComplete
     self.node = node
     self.security = security
     self.height = height
@@ -76,7 +86,7 @@ package struct ArchiveOrigin: Hashable, Sendable {
 extension ArchiveOrigin: WireCodable {
   package func encode(into writer: inout WireWriter) {
     writer.write(node.key)
-    writer.write(security.rawValue)
+    writer.write(security.rawValue | (mustBeComplete ? Self.completenessBit : 0))
     writer.writeVariable(height)
     writer.writeVariable(control.revision)
     writer.writeVariable(control.term)
@@ -85,7 +95,9 @@ extension ArchiveOrigin: WireCodable {
 
   package init(from span: borrowing RawSpan, at cursor: inout WireCursor) throws(WireError) {
     node = NodeID(key: try cursor.readDigest(span))
-    security = NodeSecurity(rawValue: try cursor.readUInt8(span))
+    let flags = try cursor.readUInt8(span)
+    security = NodeSecurity(rawValue: flags & ~Self.completenessBit)
+    mustBeComplete = flags & Self.completenessBit != 0
     height = try cursor.readVariable(span, limit: BlockLimits.numberMax)
     let revision = try cursor.readVariable(span)
     let term = try cursor.readVariable(span)

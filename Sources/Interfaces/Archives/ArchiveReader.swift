@@ -133,7 +133,9 @@ extension ArchiveEnvelope {
     let names = keys.map(\.recipient.text).joined(separator: ", ")
     guard let secret else {
       throw ArchiveFault(
-        "it is encrypted, and no secret key was given; its recipients are \(names)")
+        "it is encrypted, and no secret key was given: pass --secret with the file "
+          + "\(ArchiveSecret.fileName) of the cluster's plan or directory; its recipients are \(names)"
+      )
     }
     guard let entry = keys.first(where: { $0.recipient == secret.recipient }) else {
       throw ArchiveFault(

@@ -18,7 +18,7 @@ extension ArchiveSet {
 
     package init(secret: ArchiveSecret? = nil) { self.secret = secret }
 
-    func isInTime(_ header: ArchiveHeader) -> Bool {
+    package func isInTime(_ header: ArchiveHeader) -> Bool {
       guard let untilMilliseconds else { return true }
       return header.createdMilliseconds <= untilMilliseconds
     }

@@ -45,9 +45,11 @@ package struct ArchiveSet {
     let origins = (chain + otherArchives + laterArchives).compactMap(\.header.origin)
     return origins.isEmpty ? nil : origins.reduce(into: []) { $0.formUnion($1.security) }
   }
+  /// Whether omitted memories and swarms are a failure. Earlier releases omitted them by default.
+  package var mustBeComplete: Bool { last.header.origin?.mustBeComplete ?? false }
   /// The archives beside the chain that may have the content of its memories.
   var contentSources: [ArchiveSummary] { otherArchives + laterArchives }
-  var secret: ArchiveSecret? { options.secret }
+  package var secret: ArchiveSecret? { options.secret }
 
   /// Streams the records of all archives to `body`, in order.
   ///

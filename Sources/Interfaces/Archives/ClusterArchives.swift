@@ -6,6 +6,9 @@ internal import Records
 
 /// The archives of several swarms: in one flat directory, or in a node's subdirectories `NAME-ID`.
 package struct ClusterArchives {
+  /// The levels of directories that are searched for those of nodes.
+  private static let depthMax = 2
+
   package let catalog: ArchiveCatalog
   private let paths: [String]
   private let options: ArchiveSet.Options
@@ -14,12 +17,22 @@ package struct ClusterArchives {
   package init(_ paths: [String], _ options: ArchiveSet.Options) throws {
     self.paths = paths
     self.options = options
-    let subdirectories = paths.flatMap { path in
-      Files.namesIfReadable(in: path).filter {
-        $0.dropLast(12).last == "-" && $0.suffix(12).allSatisfy(\.isHexDigit)
-      }.map { Files.resolve($0, in: path) }
+    catalog = try ArchiveCatalog(paths.flatMap { Self.locations(in: $0, depth: Self.depthMax) })
+  }
+
+  /// Returns a path with its swarms' subdirectories. A directory without either kind of content
+  /// stands for its subdirectories, such as one for each node.
+  private static func locations(in path: String, depth: Int) -> [String] {
+    let names = Files.namesIfReadable(in: path)
+    let directories = names.map { Files.resolve($0, in: path) }.filter(Files.isDirectory)
+    let swarms = directories.filter {
+      $0.dropLast(12).last == "-" && $0.suffix(12).allSatisfy(\.isHexDigit)
     }
-    catalog = try ArchiveCatalog(paths + subdirectories.filter(Files.isDirectory))
+    let hasArchives = names.contains { $0.lowercased().contains(ArchiveFormat.suffix) }
+    guard swarms.isEmpty, !hasArchives, depth > 0 else { return [path] + swarms }
+    // An unreadable directory, such as lost+found, lists nothing.
+    let populated = directories.filter { !Files.namesIfReadable(in: $0).isEmpty }
+    return [path] + populated.flatMap { locations(in: $0, depth: depth - 1) }
   }
 
   /// The names of the swarms that have archives, `main` first.

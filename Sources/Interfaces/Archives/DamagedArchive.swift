@@ -31,7 +31,8 @@ package struct DamagedArchive: Sendable {
   /// The time in its file name, as `20270131T143005Z`; `nil` if it was renamed.
   var timeInName: String? {
     let words = Files.name(of: error.path).split(separator: "-")
-    return words.dropLast().last.flatMap { $0.count == 16 && $0.last == "Z" ? String($0) : nil }
+    let time = words.dropLast().last?.prefix { $0 != "_" }
+    return time.flatMap { $0.count == 16 && $0.last == "Z" ? String($0) : nil }
   }
 
   /// Returns whether intact archives hold the blocks that this one had. Its pending bundles can be

@@ -5,6 +5,8 @@ package import Primitives
 /// A public key that archives are encrypted to, so a node can write them without being able to read
 /// them.
 package struct ArchiveRecipient: Hashable, Comparable, Sendable {
+  /// The file from which an initial member takes the first value of `backupRecipients`.
+  package static let fileName = "backup.recipient"
   static let prefix = "sor1_"
 
   package let key: Digest
@@ -27,6 +29,13 @@ package struct ArchiveRecipient: Hashable, Comparable, Sendable {
     }
   }
 
+  /// Reads the recipient that was planned with a node; `nil` if its directory has none.
+  static func planned(in directory: String) throws -> ArchiveRecipient? {
+    let path = Files.resolve(fileName, in: directory)
+    guard Files.exists(path) else { return nil }
+    return try Self(text: String(decoding: Files.readText(path), as: UTF8.self), source: path)
+  }
+
   /// The text encoding, `sor1_…`.
   package var text: String { KeyText.text(key, ArchiveRecipient.prefix) }
 
@@ -35,6 +44,12 @@ package struct ArchiveRecipient: Hashable, Comparable, Sendable {
 
 /// The secret key that decrypts archives encrypted to its recipient.
 package struct ArchiveSecret: Sendable {
+  /// The file's name in the directory of a plan or a local cluster.
+  package static let fileName = "backup.secret"
+  /// The commands that give a cluster a backup key.
+  package static let creationSteps =
+    "on a machine that is not a node, run 'swarmoracle backup key \(fileName)', and with the "
+    + "sor1_… that it prints, 'swarmoracle settings backupRecipients sor1_…'"
   static let prefix = "sos1_"
 
   private let seed: Digest

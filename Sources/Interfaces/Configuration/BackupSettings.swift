@@ -9,6 +9,16 @@ package struct BackupSettings: Hashable, Sendable {
   package static let keepWeeksRange = 0...520
   package static let recipientsMax = 16
 
+  /// The schedule of planned and invited nodes. The node's directory is writable however it is
+  /// deployed. Since the archives share the disk of the data, none is kept for more than a week
+  /// after it has been superseded.
+  package static var standard: BackupSettings {
+    var settings = BackupSettings(directory: "backups")
+    settings.keepWeeks = 0
+    settings.keepsRemovedSwarms = false
+    return settings
+  }
+
   /// The destination of archives, relative to the node's directory.
   package var directory: String
   /// The interval between incremental backups.
@@ -21,6 +31,8 @@ package struct BackupSettings: Hashable, Sendable {
   package var keepDays = 7
   /// The number of weeks for which each week's last full archive is retained.
   package var keepWeeks = 4
+  /// Whether a swarm's archives stay once its files have left the node's trash.
+  package var keepsRemovedSwarms = true
   /// An executable that is run with the path of each archive; relative to the node's directory.
   package var command: String?
 
@@ -39,6 +51,7 @@ package struct BackupSettings: Hashable, Sendable {
     recipients = try fields.optionalRecipients("recipients", countMax: Self.recipientsMax) ?? []
     keepDays = try fields.optionalInteger("keepDays", in: Self.keepDaysRange) ?? keepDays
     keepWeeks = try fields.optionalInteger("keepWeeks", in: Self.keepWeeksRange) ?? keepWeeks
+    keepsRemovedSwarms = try fields.optionalFlag("keepRemovedSwarms") ?? keepsRemovedSwarms
     command = try NodeSettings.file("command", &fields)
     try fields.expectNoMore()
     guard fullSeconds >= everySeconds else {
@@ -56,6 +69,9 @@ package struct BackupSettings: Hashable, Sendable {
       JSONMember(key: "keepDays", value: .integer(Int64(keepDays))),
       JSONMember(key: "keepWeeks", value: .integer(Int64(keepWeeks))),
     ]
+    if !keepsRemovedSwarms {
+      fields.append(JSONMember(key: "keepRemovedSwarms", value: .bool(false)))
+    }
     if let command { fields.append(JSONMember(key: "command", value: .string(command))) }
     return .object(fields)
   }

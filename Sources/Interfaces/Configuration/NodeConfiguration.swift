@@ -51,6 +51,8 @@ package struct NodeConfiguration: Sendable {
   package var accessPolicy: AccessPolicy?
   /// The group invitation that was planned with the cluster, if any.
   package let plannedGroup: MemberChange?
+  /// The recipient of backups that was planned with the cluster; `nil` for a node that has joined.
+  package let plannedRecipient: ArchiveRecipient?
   private var swarmLocation: String?
 
   package var node: NodeID { nodeKey.node }
@@ -93,6 +95,7 @@ package struct NodeConfiguration: Sendable {
     operatorKey = try OperatorKey.pinned(in: directory)
     accessPolicy = try AccessPolicy.stored(in: directory, of: cluster)
     plannedGroup = try MemberChange.stored(in: directory)
+    plannedRecipient = try ArchiveRecipient.planned(in: directory)
     if !isAdmitted { try checkMembership(path) }
     try checkTLSFiles(path)
     try checkBackup(path)

@@ -82,6 +82,7 @@ private struct PlanView: DescribedObject {
   let anchors: (genesis: [UInt8], checkpoint: EpochCheckpoint?)
   let seats: [SeatView]
   let isEncrypted: Bool
+  let hasBackups: Bool
   let makesBackups: Bool
 
   static var title: String? { "MemberPlan" }
@@ -94,6 +95,7 @@ private struct PlanView: DescribedObject {
     },
     Property("seats", note: "The chains that the change affects, main first.") { $0.seats },
     Property("encrypted", note: "Whether any member is encrypted at rest.") { $0.isEncrypted },
+    Property("backups", note: "Whether any member makes scheduled backups.") { $0.hasBackups },
     Property("leaverMakesBackups") { $0.makesBackups },
   ]
 }
@@ -213,6 +215,7 @@ extension ManagementHandler {
           SeatView(seat: seat, swarm: swarms.first { $0.chain == seat.chain }?.name ?? "main")
         },
         isEncrypted: memberReports.contains(where: \.hasMasterKey),
+        hasBackups: memberReports.contains(where: \.makesBackups),
         makesBackups: leaver.flatMap { reports[$0]?.makesBackups } ?? false)
     }
   }

@@ -29,6 +29,7 @@ extension DrillContext {
       output: .appending(output), errorOutput: .appending(errors), relation: .group)
     // The user's defaults are for another cluster.
     for name in ["SWARM", "TOKEN", "SIGNING_KEY"] { launch.environment["SWARMORACLE_" + name] = "" }
+    launch.environment["XDG_CONFIG_HOME"] = Files.resolve("config", in: directory)
     return try launch.start()
   }
 

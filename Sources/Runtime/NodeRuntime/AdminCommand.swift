@@ -66,7 +66,7 @@ package enum AdminCommand: Equatable, Sendable {
     let name = try object.text("command")
     switch name {
     case "backup":
-      try object.expect(["command", "to", "full", "recipients", "swarm"])
+      try object.expect(["command", "to", "full", "allowIncomplete", "recipients", "swarm"])
       self = .backup(try AdminCommand.backup(object))
     case "consent":
       try object.expect(["command", "add", "remove", "swarm"])
@@ -155,6 +155,7 @@ package enum AdminCommand: Equatable, Sendable {
       options.directory = directory
     }
     options.isFull = try object.flag("full")
+    options.allowsIncomplete = try object.flag("allowIncomplete")
     guard object.has("recipients") else { return options }
     for (index, entry) in try object.array("recipients").enumerated() {
       do {

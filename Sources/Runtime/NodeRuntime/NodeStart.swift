@@ -62,6 +62,7 @@ enum NodeStart {
     let marker = Files.resolve(NodeConfiguration.foundedFileName, in: configuration.directory)
     let isInitialMember = configuration.genesis.voter(configuration.node) != nil
     let isFirst = isInitialMember && !Files.exists(marker) && configuration.genesis.base == nil
+    if isFirst { try installPlannedRecipient(configuration) }
     var options = ControlStorageOptions()
     options.reserve = reserve
     let opened = try ControlStorage.open(
@@ -81,6 +82,26 @@ enum NodeStart {
       try Files.create(marker, Array("yes\n".utf8))
     }
     return opened
+  }
+
+  /// Starts an initial member's log with the setting `backupRecipients`. A command could follow
+  /// the first backup, or overwrite the operator's own choice.
+  private static func installPlannedRecipient(_ configuration: NodeConfiguration) throws {
+    guard let recipient = configuration.plannedRecipient else { return }
+    let genesis = configuration.genesis
+    let step = try ControlSuccession.firstStep(
+      for: genesis.voters.map(\.node), protocolVersion: genesis.controlProtocolVersion,
+      recipient: recipient.key)
+    let directory = "\(configuration.dataDirectory)/control"
+    let opened = try ControlStorage.open(
+      directory: directory, newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
+    // An interrupted start may have left the log empty, or with the snapshot already.
+    let recovery = opened.recovery
+    let isEmpty = recovery.snapshot == nil && recovery.entries.isEmpty
+    if isEmpty, opened.storage.submit(step) != .accepted {
+      throw StartError("cannot write to the Raft log in \(directory)")
+    }
+    try opened.storage.close()
   }
 
   static func controlConfiguration(

@@ -1,8 +1,10 @@
 package import ControlCore
+package import Primitives
 internal import RaftCore
 package import Records
 
-/// The bootstrap of a cluster's Raft log from the state of another cluster whose nodes are lost.
+/// The bootstrap of a cluster's Raft log from the state of another cluster whose nodes are lost, or
+/// from the settings of a plan.
 ///
 /// Every initial member starts from the same snapshot, with the same index, term and configuration.
 /// So their logs match, and a node that has lost its log gets the leader's, as in any cluster.
@@ -37,13 +39,30 @@ package enum ControlSuccession {
       founders: founders, indexGap: indexGap, webhookCursor: cursor,
       protocolVersion: protocolVersion)
     try amend(&next)
-    let snapshot = next.snapshotBytes
-    _ = try ControlState(snapshot: snapshot, through: next.appliedIndex, founders: founders)
+    return try step(installing: next, at: next.appliedIndex, for: founders)
+  }
+
+  /// Returns the step that starts the log of a new cluster, whose backups are encrypted to
+  /// `recipient` from then on.
+  package static func firstStep(
+    for founders: [NodeID], protocolVersion: UInt16, recipient: Digest
+  ) throws -> ControlWrite {
+    let founders = founders.sorted()
+    var state = ControlState(founders: founders, protocolVersion: protocolVersion)
+    state.addInitialRecipient(recipient)
+    return try step(installing: state, at: 1, for: founders)
+  }
+
+  private static func step(
+    installing state: ControlState, at index: UInt64, for founders: [NodeID]
+  ) throws -> ControlWrite {
+    let snapshot = state.snapshotBytes
+    _ = try ControlState(snapshot: snapshot, through: index, founders: founders)
     var step = ControlWrite(sequence: 1)
-    step.hardState = RaftHardState(term: 1, vote: nil, commit: next.appliedIndex)
+    step.hardState = RaftHardState(term: 1, vote: nil, commit: index)
     step.installedSnapshot = RaftSnapshot(
-      index: next.appliedIndex, term: 1,
-      configuration: ControlPlaneConfiguration.bootstrap(of: founders), bytes: snapshot)
+      index: index, term: 1, configuration: ControlPlaneConfiguration.bootstrap(of: founders),
+      bytes: snapshot)
     return step
   }
 }

@@ -261,7 +261,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       "recent writes are missing from this node's backups",
       "fix the reported cause; the backup is retried automatically"),
     .backupIncomplete: Row(
-      "this node's backups lack the memories of some spaces",
+      "this node's backups lack memories, or cannot be written without a backup key",
       "fix the reported cause; the next backup adds what is missing"),
     .exporterBehind: Row(
       "an exporter lags by more than half of the retention period",

@@ -9,7 +9,9 @@ enum BackupCommands {
   static let all = [key, list, verify]
 
   static let secret = Option.value(
-    "secret", "FILE", "secret key file that decrypts the backups (see backup key)")
+    "secret", "FILE", "key that decrypts the backups (default: backup.secret in ./plan or ./swarm)")
+  static let allowIncomplete = Option.flag(
+    "allow-incomplete", "accept backups that lack memories, hidden answers or swarms")
   static let finalOnly = Option.flag("final-only", "ignore the writes that no block certifies")
 
   static let until = Option.value(
@@ -21,8 +23,9 @@ enum BackupCommands {
     "backup key", group: .backup, summary: "Generate a key for encrypting backups", usage: "FILE",
     details: """
       Writes a secret key to FILE, unless FILE already has one, and prints its recipient:
-      the public key with which nodes encrypt backups but cannot decrypt them. Add the
-      recipient to the cluster setting backupRecipients (see settings). Store FILE away
+      the public key with which nodes encrypt backups but cannot decrypt them. New clusters
+      already have one, backup.secret. To replace it, or to give an older cluster one, put
+      the recipient in the cluster setting backupRecipients (see settings). Store FILE away
       from the nodes: you cannot restore without it, and anyone who has it can read all
       memories.
       """,
@@ -79,7 +82,8 @@ enum BackupCommands {
       """,
     options: [
       .value("genesis", "FILE", "the cluster's genesis.json, the only trusted input"), secret,
-      .flag("all", "also exit 1 if a swarm of the cluster has no backup"), finalOnly, until,
+      .flag("all", "require main and every other swarm, whichever backups PATH has"),
+      allowIncomplete, finalOnly, until,
       .output,
     ], positionalMax: .max,
     examples: [
@@ -94,8 +98,9 @@ enum BackupCommands {
       let (archives, trust) = try BackupCommands.archives(paths, arguments)
       let report = try VerifiedCluster(
         archives, trust: trust, requiresAll: arguments.has("all"), console)
+      let isAccepted = arguments.has(allowIncomplete.name) ? report.isSound : !report.isFailure
       console.write(arguments, report.json, report.text(console))
-      return report.isFailure ? ExitStatus.failure : ExitStatus.success
+      return isAccepted ? ExitStatus.success : ExitStatus.failure
     } catch let error as ArchiveError where arguments.wantsJSON {
       console.write(["sound": .bool(false), "finding": .string("\(error)")])
       return ExitStatus.failure
@@ -117,7 +122,12 @@ enum BackupCommands {
     options.untilMilliseconds = try arguments.value("until").map {
       try TimeArgument.milliseconds($0, of: "--until")
     }
-    return (try ClusterArchives(paths, options), trust)
+    let archives = try ClusterArchives(paths, options)
+    guard options.secret == nil else { return (archives, trust) }
+    // After a change of the key, only that of the newest archive restores the newest state.
+    let newest = archives.catalog.archives.last { options.isInTime($0.header) }
+    options.secret = BackupSecrets.find(for: newest?.recipients ?? [])
+    return (options.secret == nil ? archives : try ClusterArchives(paths, options), trust)
   }
 
   /// The secret in the file that `--secret` names.

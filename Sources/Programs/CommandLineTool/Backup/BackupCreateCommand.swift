@@ -17,23 +17,23 @@ enum BackupCreateCommand {
     "backup create", group: .backup, summary: "Back up a swarm, or a whole cluster",
     usage: "DIR",
     details: """
-      DIR is the node's directory. A running node writes the backup itself and keeps
-      serving; a stopped node's data is read directly and not modified. If the target
-      directory already holds a backup, the new one is incremental and depends on the
-      earlier ones. Otherwise, or with --full, it is a self-contained full backup.
+      DIR is the directory of a node, or of a local cluster. Every swarm is backed up, unless
+      --swarm names one. A running node writes the backup itself and keeps serving; a stopped
+      node's data is read directly and not modified. If the target directory already holds a
+      backup, the new one is incremental and depends on the earlier ones. Otherwise, or with
+      --full, it is a self-contained full backup. A swarm that no node in DIR hosts is written
+      to the backup.directory of one of its hosts.
 
-      If the cluster setting backupRecipients is set, the backup is encrypted and includes
-      the memories of all spaces; a stopped node has only the spaces that it replicates.
-      An unencrypted backup contains no memory content or space keys. Exits 1 if a space
-      could not be included: it is listed, and the next incremental backup adds it.
-
-      With --all, every swarm is backed up, and DIR may also be a local cluster's directory.
-      A swarm that no node in DIR hosts is written to the backup.directory of one of its
-      hosts. Exits 1 if a swarm is missing.
+      Backups are encrypted to the cluster setting backupRecipients; restoring them takes the
+      cluster's backup.secret. Exits 1 if a swarm or a space is missing, as when the replicas
+      of a space are down; the next incremental backup adds it. Without a recipient (see
+      backup key), nothing is written if that would omit memories or hidden answers, or if
+      the node is encrypted.
       """,
     options: [
       .value("to", "DIRECTORY", "target directory (default: backup.directory in node.json)"),
-      .flag("all", "back up main and every other swarm"),
+      .flag("all", "back up every swarm, even if the context or environment names one"),
+      BackupCommands.allowIncomplete,
       .flag("full", "create a full backup, not an incremental one"),
       .value(
         "recipient", "sor1_…",
@@ -48,11 +48,35 @@ enum BackupCreateCommand {
     ]
   ) { arguments, console in
     let directory = try Files.absolute(arguments.argument(0, "the node directory DIR"))
-    if arguments.has("all") { return try backUpAll(in: directory, arguments, console) }
+    let namesSwarm = arguments.has("swarm") || arguments.swarm != nil
+    guard !arguments.has("all") || !arguments.has("swarm") else {
+      throw UsageError("use either --all or --swarm")
+    }
+    BackupSecrets.keepSpare(ofClusterAt: directory, console)
+    if namesSwarm, !arguments.has("all") { return try backUpOne(at: directory, arguments, console) }
+    let sources = try BackupSources(directory, needsDirectory: !arguments.has("to"))
+    if sources.swarms.count == 1, !arguments.has("all") {
+      return try backUpOne(
+        at: sources.node(hosting: Genesis.swarmName) ?? directory, arguments, console)
+    }
+    return try backUpAll(from: sources, arguments, console)
+  }
+
+  private static func backUpOne(at directory: String, _ arguments: ArgumentList, _ console: Console)
+    throws -> Int32
+  {
     let backup = try backUp(arguments.swarm, at: directory, arguments)
     console.write(arguments, backup.json, text(backup) + "\n")
-    for line in warnings(backup) { console.error(line) }
-    return backup.isComplete ? ExitStatus.success : ExitStatus.failure
+    for line in omissions(backup) { console.error(line) }
+    return exitStatus(isComplete: backup.isComplete, arguments)
+  }
+
+  private static func exitStatus(isComplete: Bool, _ arguments: ArgumentList) -> Int32 {
+    isComplete || allowsIncomplete(arguments) ? ExitStatus.success : ExitStatus.failure
+  }
+
+  private static func allowsIncomplete(_ arguments: ArgumentList) -> Bool {
+    arguments.has(BackupCommands.allowIncomplete.name)
   }
 
   private static func backUp(_ swarm: String?, at directory: String, _ arguments: ArgumentList)
@@ -62,7 +86,8 @@ enum BackupCreateCommand {
     let recipients = arguments.values("recipient")
     if AdminRequests.isRunning(directory), !isSignedOrphan(swarm, at: directory) {
       let line = AdminRequests.backup(
-        to: target, isFull: arguments.has("full"), recipients: recipients)
+        to: target, isFull: arguments.has("full"), allowsIncomplete: allowsIncomplete(arguments),
+        recipients: recipients)
       let response = try AdminRequests.read(
         line, fromNodeIn: directory, swarm: swarm, timeoutMilliseconds: timeoutMilliseconds)
       return try BackupView(from: response)
@@ -70,6 +95,7 @@ enum BackupCreateCommand {
     var request = BackupOptions()
     request.directory = target
     request.isFull = arguments.has("full")
+    request.allowsIncomplete = allowsIncomplete(arguments)
     request.recipients = try recipients.map {
       try ArchiveRecipient(text: $0, source: "--recipient")
     }
@@ -88,14 +114,15 @@ enum BackupCreateCommand {
     return copies.allSatisfy { $0.log != nil && $0.state != .hosted }
   }
 
-  private static func backUpAll(in directory: String, _ arguments: ArgumentList, _ console: Console)
+  private static func backUpAll(
+    from sources: BackupSources, _ arguments: ArgumentList, _ console: Console
+  )
     throws -> Int32
   {
-    guard !arguments.has("swarm") else { throw UsageError("use either --all or --swarm") }
-    let sources = try BackupSources(directory, needsDirectory: !arguments.has("to"))
     var results: [JSONMember] = []
     var printed = Set<String>()
     var isComplete = true
+    var hasMain = true
     for name in sources.swarms {
       do {
         let backup: BackupView
@@ -108,7 +135,7 @@ enum BackupCreateCommand {
         if !arguments.wantsJSON {
           console.line(ScreenText.sanitized("\(name)\(host): \(text(backup))"))
         }
-        for line in warnings(backup) where printed.insert(line).inserted {
+        for line in omissions(backup) where printed.insert(line).inserted {
           console.error(ScreenText.sanitized(line))
         }
         results.append(JSONMember(key: name, value: backup.json))
@@ -117,10 +144,13 @@ enum BackupCreateCommand {
         console.error(ScreenText.sanitized("missing: the swarm \(name): \(error)"))
         results.append(JSONMember(key: name, value: ["error": .string("\(error)")]))
         isComplete = false
+        if name == Genesis.swarmName { hasMain = false }
       }
     }
-    if arguments.wantsJSON { console.write(["swarms": .object(results)]) }
-    return isComplete ? ExitStatus.success : ExitStatus.failure
+    // The fields of `main` stay at the top, where they are in a cluster without other swarms.
+    let main = results[0].value
+    if arguments.wantsJSON { console.write(main.merging(["swarms": .object(results)])) }
+    return hasMain ? exitStatus(isComplete: isComplete, arguments) : ExitStatus.failure
   }
 
   /// Backs up the data of a stopped node.
@@ -169,26 +199,19 @@ enum BackupCreateCommand {
     return text
   }
 
-  /// Returns warnings about data that the backup omits.
-  private static func warnings(_ backup: BackupView) -> [String] {
+  /// Describes the data that the backup omits.
+  private static func omissions(_ backup: BackupView) -> [String] {
     let memories = backup.memories
-    if let isEncrypted = memories.isEncrypted, !isEncrypted {
-      return [
-        "this backup is not encrypted, so it omits the content of all memories and the keys "
-          + "of their spaces; to include them, see 'swarmoracle backup key --help'",
-        "it does contain webhook signing secrets in plain text: keep it private",
-      ]
-    }
     var lines: [String] = []
     if let texts = memories.lostTexts, let keys = memories.lostKeys, texts != 0 || keys != 0 {
       lines.append("omitted because no node has them any more: \(texts) memories, \(keys) keys")
     }
     let count = memories.missingSpaceCount
-    guard count > 0 else { return lines }
+    guard let reason = memories.missingReason else { return lines }
     let spaces = memories.missingSpaces
-    lines.append("not all spaces could be included: \(memories.missingReason ?? "")")
+    lines.append("the backup is incomplete: \(reason)")
     lines += spaces.map { "missing space \($0)" }
-    if spaces.count < count { lines.append("'swarmoracle backup list -o json' lists all \(count)") }
+    if spaces.count < count { lines.append("and \(count - Int64(spaces.count)) more spaces") }
     return lines
   }
 }

@@ -5,7 +5,7 @@ internal import Platform
 internal import ProgramKit
 internal import SwarmRuntime
 
-/// The local nodes from which `backup create --all` takes each swarm.
+/// The local nodes from which `backup create` takes each swarm.
 struct BackupSources {
   /// All swarms of the cluster, `main` first.
   private(set) var swarms = [Genesis.swarmName]

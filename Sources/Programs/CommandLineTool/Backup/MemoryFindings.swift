@@ -1,4 +1,5 @@
 internal import Archives
+internal import Configuration
 
 /// The warnings of `backup verify` and restore about memories that the archives cannot recover.
 struct MemoryFindings {
@@ -10,8 +11,10 @@ struct MemoryFindings {
   /// Whether the backup lacks data that it should contain, or the secret cannot decrypt all keys.
   let isFailure: Bool
 
-  init(_ report: MemoryReport) {
-    isFailure = report.lockedKeys > 0 || !report.incompleteSpaces.isEmpty
+  /// With `mustBeComplete`, it is also a failure that an unencrypted backup omits memories.
+  init(_ report: MemoryReport, mustBeComplete: Bool = false) {
+    let omitsMemories = mustBeComplete && !report.isIncluded && report.missing > 0
+    isFailure = report.lockedKeys > 0 || !report.incompleteSpaces.isEmpty || omitsMemories
     if report.lockedKeys > 0 {
       lines.append(
         "this secret key cannot decrypt \(report.lockedKeys) space keys; use the key of a "
@@ -28,7 +31,8 @@ struct MemoryFindings {
         ? "\(report.missing) memories have no readable content in the backup, in these "
           + "spaces: \(names)"
         : "the content of \(report.missing) memories is not in this backup: it is not "
-          + "encrypted, or its format holds no memories")
+          + "encrypted, or its format holds no memories; to include them in the next backups, "
+          + ArchiveSecret.creationSteps)
   }
 
   /// Lists the first spaces, and counts the rest.

@@ -25,7 +25,12 @@ struct VerifiedBackup {
   /// Whether no archive that a restore would prefer is damaged.
   var isSound: Bool { archives.damage.isEmpty }
 
-  var isComplete: Bool { !MemoryFindings(memories).isFailure }
+  var isComplete: Bool {
+    let dropsWrites = archives.mustBeComplete && chain.pending.dropped > 0
+    let findings = MemoryFindings(memories, mustBeComplete: archives.mustBeComplete)
+    return !dropsWrites && !findings.isFailure
+  }
+
   var warnings: [String] {
     archives.selectionNotes + chain.pending.warnings + MemoryFindings(memories).lines
   }

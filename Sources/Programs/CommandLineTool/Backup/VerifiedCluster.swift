@@ -24,7 +24,7 @@ struct VerifiedCluster {
     first = try verify(set, trust: trust)
     name = set.last.header.swarmName
     isTrusted = trust != nil
-    self.requiresAll = requiresAll
+    self.requiresAll = requiresAll || set.mustBeComplete
     // A swarm's genesis selects only that swarm.
     guard trust?.swarm == nil else { return }
     let isMain = name == Genesis.swarmName
@@ -48,7 +48,7 @@ struct VerifiedCluster {
   // The errors are in the output.
   private var valid: [VerifiedBackup] { others.compactMap { try? $0.result.get() } }
   private var isRestorable: Bool { valid.count == others.count }
-  private var isSound: Bool { isRestorable && ([first] + valid).allSatisfy(\.isSound) }
+  var isSound: Bool { isRestorable && ([first] + valid).allSatisfy(\.isSound) }
   var isFailure: Bool {
     let lacksRequiredSwarm = requiresAll && !missing.isEmpty
     return !isSound || !([first] + valid).allSatisfy(\.isComplete) || lacksRequiredSwarm
@@ -79,7 +79,9 @@ struct VerifiedCluster {
     }
     let time = first.archives.options.untilMilliseconds == nil ? "" : " from before --until"
     lines += missing.map {
-      console.colored("swarm \($0): missing, no backup of it is here\(time)", .red)
+      console.colored(
+        "swarm \($0): missing, no backup of it is here\(time); add the directory of one of its hosts",
+        .red)
     }
     let damage = isRestorable ? "damaged, but restorable" : "invalid"
     let fault = isSound ? "incomplete" : damage

@@ -101,6 +101,7 @@ enum ClusterCommands {
       "cluster start", "Restart a node with the same ports and data", "cluster start node-2",
       "after cluster kill 2", launcher
     ) { cluster, index, console in
+      BackupSecrets.keepSpare(ifScheduledIn: cluster, console)
       let started = try cluster.start([index])
       guard !started.isEmpty else {
         console.line("node-\(index) is already running")

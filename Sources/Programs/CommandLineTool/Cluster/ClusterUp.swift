@@ -172,6 +172,7 @@ struct ClusterUp {
       throw ConfigurationError(
         source: node.dir, reason: "this node is not encrypted; convert it with keys init")
     }
+    BackupSecrets.keepSpare(ifScheduledIn: cluster, console)
     let size = cluster.indices.upperBound
     guard cluster.running.count < size || lock.wasInterrupted else {
       throw ConfigurationError(

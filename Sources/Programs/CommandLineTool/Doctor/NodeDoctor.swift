@@ -81,7 +81,7 @@ struct NodeDoctor {
     }
     if let certificate { results.append(certificate) }
     results.append(versions)
-    if case .success(let loaded) = configuration { results.append(access(loaded)) }
+    if case .success(let loaded) = configuration { results += [access(loaded), backups(loaded)] }
     results += swarms
     if storedData { results.append(dataCheck) }
     return results
@@ -201,7 +201,7 @@ struct NodeDoctor {
   }
 
   /// The status of a node that still belongs to its cluster.
-  private var memberStatus: StatusView? { status.flatMap { $0.isRemoved ? nil : $0 } }
+  var memberStatus: StatusView? { status.flatMap { $0.isRemoved ? nil : $0 } }
 
   private func peers(_ peers: [StatusView.Peer]) -> CheckResult {
     let disconnected = peers.filter { !$0.isConnected }

@@ -35,6 +35,8 @@ struct Invitation {
   var access = NodeAccess.open
   var isEncrypted = false
   var isEdge = false
+  /// Whether the members make scheduled backups.
+  var hasBackups = false
   var group: Group?
   var files: ClusterBootstrap.ExtraFiles = []
 
@@ -65,7 +67,7 @@ struct Invitation {
         "tlsNames": .string($0.tlsNames.joined(separator: " ")),
       ]
     }
-    return fields.merging(["group": groupFields])
+    return fields.merging(["backups": hasBackups ? .bool(true) : nil, "group": groupFields])
   }
 
   /// Adds the files by which a node trusts the operator and finds the members.
@@ -107,6 +109,7 @@ extension Invitation {
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .closed
     isEncrypted = try fields.optionalFlag("encrypted") ?? false
     isEdge = try fields.optionalFlag("edge") ?? false
+    hasBackups = try fields.optionalFlag("backups") ?? false
     var contents = try fields.object("files")
     files = try Self.fileNames.compactMap { name in
       try contents.optionalText(name).map { (name, Array($0.utf8)) }

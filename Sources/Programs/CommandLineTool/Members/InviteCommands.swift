@@ -271,12 +271,6 @@ struct InviteCommands {
     }
     if file == "-" { session.console.write(invitation.json) }
     session.target.cluster.remember(invitation.apiURL)
-    if plan.leaverMakesBackups {
-      session.console.error(
-        "warning: \(session.name(old?.id)) makes backups;"
-          + " set backup.directory in the new node's node.json"
-      )
-    }
     return change
   }
 

@@ -205,6 +205,8 @@ struct NodeInstaller {
     settings.transportSeeds = Array(invitation.peers.prefix(SeedAddress.countMax / 2))
     settings.access = invitation.access
     settings.isEdge = invitation.isEdge
+    // An edge node hosts no swarm and no memories, so its backups would add nothing.
+    settings.backup = invitation.hasBackups && !invitation.isEdge ? .standard : nil
     settings.apiTLS = invitation.hasCertificate ? PrivateAuthority.tlsFiles : nil
     settings.operatorTokenFile = OperatorToken.hashFileName
     if invitation.isEncrypted, settings.masterKeyFile == nil {
@@ -215,8 +217,11 @@ struct NodeInstaller {
 
   private func settings(for token: JoinToken) throws -> NodeSettings {
     let addresses = [token.address.description] + token.genesis.voters.map(\.transport.description)
-    return try settings(
+    var settings = try settings(
       in: "", ports: (4_001, 8_001), peers: addresses.compactMap(SeedAddress.init))
+    // A token does not say whether the members make backups. Planned ones do, local ones do not.
+    settings.backup = settings.transportAdvertise.isLoopback ? nil : .standard
+    return settings
   }
 
   /// Returns the settings of a node that takes its name and address from its host.

@@ -42,10 +42,11 @@ extension OperatorSession {
         + "pass --certificate and --private-key, or see 'swarmoracle cluster credentials --help'")
   }
 
-  /// Adds the cluster's access, encryption, keys and members to an invitation.
+  /// Adds the cluster's access, encryption, backups, keys and members to an invitation.
   func complete(_ invitation: inout Invitation, _ plan: ChangePlan) throws {
     let settings = try settings()
     invitation.isEncrypted = plan.isEncrypted
+    invitation.hasBackups = plan.hasBackups
     invitation.access = NodeAccess(
       closesRegistration: settings.nodeClosesRegistration, closesReads: settings.nodeClosesReads)
     invitation.add(

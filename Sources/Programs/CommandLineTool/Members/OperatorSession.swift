@@ -155,7 +155,7 @@ struct ChangePlan {
   let checkpoint: EpochCheckpoint?
   let seats: [(swarm: String, seat: ChangeTerms.Seat)]
   let isEncrypted: Bool
-  let leaverMakesBackups: Bool
+  let hasBackups: Bool
 
   fileprivate init(_ reply: ResponseDecoder, keyFile: String) throws {
     key = try OperatorKey(contentsOf: keyFile)
@@ -179,7 +179,8 @@ struct ChangePlan {
       return (try entry.field("swarm"), seat)
     }
     isEncrypted = try reply.field("encrypted")
-    leaverMakesBackups = try reply.field("leaverMakesBackups")
+    // During an upgrade, the node may know only about the leaver.
+    hasBackups = try reply.field(ifPresent: "backups") ?? reply.field("leaverMakesBackups")
   }
 
   private static func bytes(_ field: ResponseDecoder) throws -> [UInt8] {

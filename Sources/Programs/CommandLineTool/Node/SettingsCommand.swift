@@ -36,7 +36,7 @@ enum SettingsCommand {
         "settings reads token --token-file swarm/operator.token", "disable anonymous reads"),
       Subcommand.Example(
         "settings backupRecipients sor1_... --token-file swarm/operator.token",
-        "encrypt backups and include memories"),
+        "replace the key of the backups"),
     ]
   ) { arguments, console in
     if arguments.has("dry-run") {

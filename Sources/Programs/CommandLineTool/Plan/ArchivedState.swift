@@ -70,7 +70,7 @@ final class ArchivedState {
 
   /// Throws if a cluster of `count` hosts would tolerate fewer failures than the lost one.
   func requireEnoughHosts(_ count: Int) throws {
-    guard main.recordsCoverage, !acceptsLess else { return }
+    guard main.mustBeComplete, !acceptsLess else { return }
     let needed = try nodeCount()
     guard count < needed else { return }
     throw WorkFailure(
@@ -101,8 +101,13 @@ final class ArchivedState {
       let restored = try ClusterRestore.prepare(
         main, trust: trust, for: plan, in: directory, logger: .silent)
       let others = try restoreSwarms(of: restored.genesis, in: directory, masterKey, console)
-      try restored.createControlLog(with: others.map(\.swarm), isCopy: isCopy)
-      var state = ClusterBootstrap.State(genesis: restored.genesis, data: restored.data) {
+      // The operator has the key that opened these backups, so it also opens the next ones.
+      let secret = main.secret ?? .generate()
+      try restored.createControlLog(
+        with: others.map(\.swarm), isCopy: isCopy, recipient: secret.recipient)
+      var state = ClusterBootstrap.State(
+        genesis: restored.genesis, data: restored.data, backupSecret: secret
+      ) {
         [self] members in
         if try !restored.complete(members, from: main, console).isComplete { lacksMemories = true }
         for (archives, files, swarm) in others {
@@ -185,7 +190,7 @@ extension ArchivedState {
     let main = try archives.set(of: Genesis.swarmName, trust: trust)
     let others = try archives.swarms(besides: main)
     // Runbooks for earlier archives go on to restore the swarms one by one.
-    let restoresAll = main.recordsCoverage || arguments.has("all")
+    let restoresAll = main.mustBeComplete || arguments.has("all")
     let wanted = restoresAll ? others : []
     try self.init(
       main: main, swarms: wanted.compactMap { try $0.archives?.get() },
@@ -215,7 +220,7 @@ extension RestoredCluster {
     }
     for line in pending.warnings + MemoryFindings(report).lines { console.error(line) }
     let hasGaps = !report.isIncluded || report.lockedKeys > 0 || !report.incompleteSpaces.isEmpty
-    let isIncomplete = archives.recordsCoverage && report.missing > 0 && hasGaps
+    let isIncomplete = archives.mustBeComplete && report.missing > 0 && hasGaps
     return (report.memories, !isIncomplete)
   }
 }

@@ -60,6 +60,8 @@ struct ClusterPlan {
       if security.contains(.encryptionAtRest) {
         settings.masterKeyFile = "../master-keys/\(settings.name).key"
       }
+      // The chart schedules backups itself, on a volume of their own.
+      settings.backup = helm == nil ? .standard : nil
       settings.isInsecure = arguments.has("insecure")
       if security.contains(.closedAccess) {
         settings.access = .closed

@@ -32,6 +32,8 @@ struct PlanInstructions {
       To save it for all commands: \
        \(ThisProgram.name) context add \(plan.bootstrap.cluster) --dir \(path)
       Keep \(OperatorKey.fileName) off the nodes: member add and member replace sign with it.
+
+      \(backupSteps)
       \(plan.isSecure ? secureSteps : "")
       """
   }
@@ -48,6 +50,24 @@ struct PlanInstructions {
       of the node directory.
       \(plan.isByName ? "" : lines.joined())
 
+      """
+  }
+
+  /// The instructions for keeping backups that survive the loss of every host.
+  private var backupSteps: String {
+    let archives = BackupSettings.standard.directory
+    let secret = ShellText.quoted(Files.resolve(ArchiveSecret.fileName, in: directory))
+    let copies = zip(plan.hosts, file.nodes).map { host, node in
+      let name = "node-\(node.index)"
+      let address = host.name.contains(":") ? "[\(host.name)]" : host.name
+      return "  rsync -a --mkpath root@\(address):\(PlanInstructions.service)/\(name)/\(archives)/ "
+        + "\(archives)/\(name)\n"
+    }
+    return """
+      Every five minutes, each node backs up to the directory \(archives) in its own. Copy those off
+      the hosts regularly\(plan.isByName ? "." : ", for example from cron:")
+      \(plan.isByName ? "" : copies.joined())\
+      Only \(secret) decrypts them: keep a spare copy, off the nodes.
       """
   }
 

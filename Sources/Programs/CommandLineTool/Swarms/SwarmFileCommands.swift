@@ -73,7 +73,7 @@ enum SwarmFileCommands {
     if let source = arguments.value("source"), source != set.name {
       throw WorkFailure("the backups are of \(set.name), not of \(source)")
     }
-    if trust == nil, !arguments.has("until"), set.recordsCoverage {
+    if trust == nil, !arguments.has("until"), set.mustBeComplete {
       try refuseNamesakes(archives.namesakes(of: set), of: set.last.header)
     }
     let installer = try SwarmInstaller(name, arguments, console)

@@ -70,7 +70,7 @@ struct SwarmInstaller {
         reason: "\(reason); each restore gives a swarm a new genesis, so pass that of the last one")
     }
     try checkSecurity(of: archives, original)
-    if archives.recordsCoverage, !allowsIncomplete { try checkHostCount(of: original.record) }
+    if archives.mustBeComplete, !allowsIncomplete { try checkHostCount(of: original.record) }
     let check = { try checkRollback(to: archives, of: original.record.genesis, sources: sources) }
     if let rollback = try check() { console.error(rollback) }
     // The original may have run on until it was terminated during the replay.
@@ -86,7 +86,7 @@ struct SwarmInstaller {
     }
     let missing = try (admin == nil ? grow(like: original.record) : []) + reply.missing
     for line in missing { console.error("missing: \(line)") }
-    let mustBeComplete = (archives.recordsCoverage || isStrict) && !allowsIncomplete
+    let mustBeComplete = (archives.mustBeComplete || isStrict) && !allowsIncomplete
     let isComplete = missing.isEmpty && hasAllMemories
     return mustBeComplete && !isComplete ? ExitStatus.failure : ExitStatus.success
   }
@@ -101,7 +101,7 @@ struct SwarmInstaller {
     if original.record.settings.isEncrypted { lacking.remove(.encryptionAtRest) }
     guard !lacking.isEmpty else { return }
     let fact = "what the hosts of \(original.record.name) had and this node lacks: \(lacking.names)"
-    guard archives.recordsCoverage, !allowsInsecure else {
+    guard archives.mustBeComplete, !allowsInsecure else {
       return console.error("missing: \(fact)")
     }
     throw WorkFailure("a restore would drop \(fact); choose another --dir, or pass --insecure")

@@ -53,7 +53,7 @@ extension DrillOperator {
         else { throw WorkFailure("it lags") }
       }
     }
-    for source in [[self[node].dir], [cluster.directory, "--all"]] {
+    for source in [[self[node].dir, "--swarm", Genesis.swarmName], [cluster.directory]] {
       _ = try retry("a backup") {
         try context.command(["backup", "create", "--to", directory] + source)
       }
@@ -75,7 +75,9 @@ extension DrillOperator {
       try retry("a backup of node \(member + 1)") {
         let target = "\(directory)-\(member + 1)"
         // The command fails for the memories on the other side, yet writes an archive.
-        let run = try context.execute(["backup", "create", self[member].dir, "--to", target])
+        let run = try context.execute([
+          "backup", "create", self[member].dir, "--swarm", Genesis.swarmName, "--to", target,
+        ])
         guard let name = Files.namesIfReadable(in: target).first else {
           throw WorkFailure(run.errors)
         }

@@ -87,11 +87,9 @@ extension DrillOperator {
       _ = try client(of: node).send("PUT", "/v1/kv/read-only", ["value": "x"])
       throw WorkFailure("the read-only node \(node + 1) accepted a write")
     } catch let refusal as APIRefusal where refusal.kind == "read-only" {}
-    _ = try retry("an off-site backup") {
-      try context.command([
-        "backup", "verify", offSite.directory, "--secret", offSite.secret, "--genesis",
-        "\(self[node].dir)/\(Genesis.fileName)",
-      ])
+    try retry("an off-site backup") {
+      try offSite.verifyNode(
+        in: offSite.directory, ["--genesis", "\(self[node].dir)/\(Genesis.fileName)"])
     }
     try Files.replace(path, with: original.json)
     try take(.restart(node))

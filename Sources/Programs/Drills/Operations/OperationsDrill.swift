@@ -126,8 +126,6 @@ struct OperationsDrill: Drill {
   }
 
   func run(_ cluster: inout LocalCluster, _ context: DrillContext) throws -> DrillVerdict {
-    // Set only once: the setting must survive every restore.
-    try DrillBackups(context).setRecipient(cluster)
     let driver = try DrillOperator(cluster, context, seed: plan.seed, isEncrypted: isEncrypted)
     var verdict = DrillVerdict()
     var episodes: [Episode] = []

@@ -21,25 +21,13 @@ struct DrillBackups {
   /// The directory of the archives.
   let directory: String
   private let context: DrillContext
-  var secret: String { Files.resolve("backup.secret", in: context.directory) }
+  /// The key of the drill's first cluster, which must survive every restore.
+  var secret: String { Files.resolve(ArchiveSecret.fileName, in: context.directory) }
 
   /// Uses a subdirectory of the drill's directory; each cluster needs its own.
   init(_ context: DrillContext, named name: String = "archives") {
     self.context = context
     directory = Files.resolve(name, in: context.directory)
-  }
-
-  /// Generates the secret, and sets its recipient as the cluster's `backupRecipients`.
-  func setRecipient(_ cluster: LocalCluster) throws {
-    try context.command(["backup", "key", secret])
-    let operatorClient = APIClient(
-      endpoints: cluster.file.nodes.map(\.api),
-      token: try OperatorToken(contentsOf: cluster.file.operatorTokenFile).text,
-      retryPolicy: .faultTolerant)
-    let recipient = try ArchiveSecret(contentsOf: secret).recipient.text
-    _ = try operatorClient.send(
-      "PUT", "/v1/settings/backupRecipients", ["value": .strings([recipient])],
-      key: APIClient.freshKey())
   }
 
   /// Requests an archive from a running node. Returns `nil` if there is no new data.
@@ -83,6 +71,15 @@ struct DrillBackups {
       "backup", "verify", directory, "--all", "--secret", secret, "-o", "json",
     ])
     return try JSONValue.parse(Array(output.utf8))["memories"]?.integer ?? 0
+  }
+
+  /// Verifies the scheduled archives of one node. They may lack the swarms that it does not host.
+  func verifyNode(in path: String, _ options: [String] = []) throws {
+    let verify = ["backup", "verify", path, "--secret", secret] + options
+    let output = try context.command(verify + ["--allow-incomplete", "-o", "json"])
+    let missingSwarms = try JSONValue.parse(Array(output.utf8))["missingSwarms"]?.array ?? []
+    // Listing fails if a space is missing.
+    try context.command(missingSwarms.isEmpty ? verify : ["backup", "list", path])
   }
 
   /// Creates initial members from the archives in `destination`, each with its own address, without

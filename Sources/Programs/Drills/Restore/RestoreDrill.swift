@@ -143,7 +143,6 @@ struct RestoreDrill: Drill {
     _ cluster: LocalCluster, _ backups: DrillBackups, _ verdict: inout DrillVerdict,
     _ context: DrillContext
   ) throws -> Loss {
-    try backups.setRecipient(cluster)
     let (endpoints, node) = (cluster.endpoints, cluster.file.nodes[0])
     let agent = try RestoredAgent(endpoints)
     var memories = try RestoredMemories(endpoints)

@@ -18,7 +18,6 @@ struct SwarmRestoreDrill {
     let name = "\(environment)"
     let node = cluster.file.nodes[0]
     let operatorClient = cluster.credentials.client(cluster.endpoints, retryPolicy: .faultTolerant)
-    try backups.setRecipient(cluster)
     let swarm = try TrialSwarm(
       name,
       [

@@ -24,7 +24,6 @@ struct FeatureLoad {
     target = injector.target
     self.context = context
     let features = scenario.full.features
-    if features.contains(.backups) { try DrillBackups(context).setRecipient(cluster) }
     var kinds = features.contains(.everything) ? WriteKind.all.filter { !$0.isSlow } : []
     if scenario.memoriesPerSecond > 0 {
       kinds += [.memory, .memoryFacts, .space, .erasure, .exportImport]
@@ -184,11 +183,7 @@ struct FeatureLoad {
     }
     guard !directories.isEmpty else { throw WorkFailure("no node has made one") }
     for directory in directories {
-      try retry {
-        try context.command([
-          "backup", "verify", directory, "--secret", DrillBackups(context).secret,
-        ])
-      }
+      try retry { try DrillBackups(context).verifyNode(in: directory) }
     }
   }
 

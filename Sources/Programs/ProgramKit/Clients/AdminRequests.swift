@@ -49,11 +49,14 @@ package enum AdminRequests {
   }
 
   /// Returns the request for a full or incremental backup, encrypted for `recipients`.
-  package static func backup(to directory: String?, isFull: Bool, recipients: [String]) -> String {
+  package static func backup(
+    to directory: String?, isFull: Bool, allowsIncomplete: Bool = false, recipients: [String]
+  ) -> String {
     var fields = [
       JSONMember(key: "command", value: "backup"), JSONMember(key: "full", value: .bool(isFull)),
       JSONMember(key: "recipients", value: .strings(recipients)),
     ]
+    if allowsIncomplete { fields.append(JSONMember(key: "allowIncomplete", value: .bool(true))) }
     if let directory { fields.append(JSONMember(key: "to", value: .string(directory))) }
     return line(.object(fields))
   }

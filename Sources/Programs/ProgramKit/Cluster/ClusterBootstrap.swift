@@ -11,6 +11,7 @@ package import Records
 /// ```
 /// operator.token   the operator's token; every node has it, or its hash
 /// operator.key     the operator key; every node pins its public half
+/// backup.secret    the key that decrypts backups; every node starts with its recipient
 /// node-1/ …        one directory per initial member
 /// ```
 package struct ClusterBootstrap: Sendable {
@@ -72,12 +73,17 @@ package struct ClusterBootstrap: Sendable {
     fileprivate let genesis: Genesis
     fileprivate let data: String
     fileprivate let complete: Completion
+    /// The key whose recipient the state has in its setting `backupRecipients`.
+    fileprivate let backupSecret: ArchiveSecret
     /// The directories of other swarms, each with its name and the members that get a copy.
     package var swarms: [(name: String, data: String, hosts: [NodeID])] = []
 
     /// `genesis` commits to the state, `data` is the directory copied to every member, and
     /// `complete` finishes the copies.
-    package init(genesis: Genesis, data: String, complete: @escaping Completion) {
+    package init(
+      genesis: Genesis, data: String, backupSecret: ArchiveSecret, complete: @escaping Completion
+    ) {
+      self.backupSecret = backupSecret
       self.genesis = genesis
       self.data = data
       self.complete = complete
@@ -101,10 +107,13 @@ package struct ClusterBootstrap: Sendable {
       try NodeKey.create(
         at: Files.resolve(settings[$0].keyFile, in: directories[$0]), under: masterKeys[$0])
     }
-    var genesis = try genesis(keys.map(\.node))
-    if let state {
-      genesis = try installState(genesis, directories, keys, masterKeys, in: root, with: state)
+    let plan = try genesis(keys.map(\.node))
+    let restored = try state.map {
+      try installState(plan, directories, keys, masterKeys, in: root, with: $0)
     }
+    let genesis = restored?.genesis ?? plan
+    let backupSecret = restored?.backupSecret ?? .generate()
+    try backupSecret.create(at: Files.resolve(ArchiveSecret.fileName, in: root))
     let token = OperatorToken.generate()
     let tokenFile = Files.resolve(OperatorToken.fileName, in: root)
     try token.create(at: tokenFile)
@@ -117,6 +126,9 @@ package struct ClusterBootstrap: Sendable {
       let isHashed = settings.operatorTokenFile == OperatorToken.hashFileName
       var extra = files.isEmpty ? [] : files[index]
       if isHashed { extra.append((OperatorToken.hashFileName, token.hashFile)) }
+      if restored == nil {
+        extra.append((ArchiveRecipient.fileName, Array("\(backupSecret.recipient.text)\n".utf8)))
+      }
       for (name, bytes) in extra {
         try Files.create(Files.resolve(name, in: directory), bytes, mode: 0o600)
       }
@@ -136,12 +148,12 @@ package struct ClusterBootstrap: Sendable {
     return file
   }
 
-  /// Copies the initial state to every member, and returns the genesis that commits to it.
+  /// Copies the initial state to every member, and returns it.
   private func installState(
     _ plan: Genesis, _ directories: [String], _ keys: [NodeKey], _ masterKeys: [MasterKey?],
     in directory: String,
     with state: StateBuilder
-  ) throws -> Genesis {
+  ) throws -> State {
     let work = Files.resolve("state", in: directory)
     try Files.makeDirectory(work, mode: 0o700)
     for scope in [work, "\(work)/data", "\(work)/data/control"] {
@@ -166,7 +178,7 @@ package struct ClusterBootstrap: Sendable {
     }
     try initialState.complete(zip(keys, dataDirectories).map { ($0, $1) })
     try Files.removeTree(work)
-    return initialState.genesis
+    return initialState
   }
 
   private func genesis(_ nodes: [NodeID]) throws -> Genesis {

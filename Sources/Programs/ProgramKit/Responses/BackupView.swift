@@ -64,6 +64,6 @@ package struct BackupView: ResponseDecodable, Sendable {
     memories = try Memories(from: decoder)
   }
 
-  /// Whether no space is missing.
-  package var isComplete: Bool { memories.missingSpaceCount == 0 }
+  /// Whether nothing is omitted.
+  package var isComplete: Bool { memories.missingSpaceCount == 0 && memories.missingReason == nil }
 }

@@ -30,7 +30,8 @@ package struct ProtectionView: ResponseDecodable, Sendable {
   /// The reasons why fewer nodes may fail than intended.
   package let warnings: [String]
   private let tolerances: [Tolerance]
-  private let backupAgeSeconds: Int64?
+  /// The age of the last good scheduled backup at any host.
+  package let backupAgeSeconds: Int64?
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     json = decoder.json

@@ -36,8 +36,10 @@ extension ClusterFacts {
 
 extension NodeHost {
   fileprivate var hasClusterRun: Bool {
-    // The log of a restored cluster starts in term 1. Pre-votes keep a minority from raising it.
-    let firstTerm: UInt64 = configuration.genesis.base == nil ? 0 : 1
+    // A log that starts with a snapshot is in term 1. Pre-votes keep a minority from raising it.
+    let hasInitialSnapshot =
+      configuration.genesis.base != nil || configuration.plannedRecipient != nil
+    let firstTerm: UInt64 = hasInitialSnapshot ? 1 : 0
     // Only a node that has joined, or has lost its log, has another incarnation.
     return withMachine { $0.control.member.incarnation != 0 || $0.control.raft.term > firstTerm }
   }

@@ -190,7 +190,10 @@ final class HostDuties {
 
   private func beginLastBackup() {
     lastBackup = (record.version, nil)
-    swarm.backUp(BackupOptions()) { [self, version = record.version] result in
+    // Like a scheduled one, it saves what it can. Any omission then cancels the termination.
+    var options = BackupOptions()
+    options.allowsIncomplete = true
+    swarm.backUp(options) { [self, version = record.version] result in
       guard lastBackup?.version == version else { return }
       lastBackup?.result = Result {
         if let reason = try result.get().missingReason { throw StartError(reason) }

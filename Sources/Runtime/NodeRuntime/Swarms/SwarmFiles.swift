@@ -53,6 +53,22 @@ struct SwarmFiles: Sendable {
 
   }
 
+  /// Deletes the entries of the trash that are older than `trashDays`, and if the settings say so,
+  /// the scheduled backups of the swarms that leave no files behind.
+  func expireTrash(at now: UInt64) throws {
+    func trashedSwarms() -> Set<String> {
+      Set(Files.namesIfReadable(in: trash).map { String($0.prefix { $0 != "." }) })
+    }
+    let retention = UInt64(configuration.settings.trashDays) * 86_400_000
+    let before = trashedSwarms()
+    try emptyTrash { _, time in now - min(now, time) >= retention }
+    guard let backup = configuration.settings.backup, !backup.keepsRemovedSwarms else { return }
+    for name in before.subtracting(trashedSwarms()).sorted()
+    where !Files.exists("\(configuration.swarmsDirectory)/\(name)") {
+      try Files.removeTree(configuration.path("\(backup.directory)/\(name)"))
+    }
+  }
+
   /// Deletes the entries of the trash that `isDue` selects, and returns their number.
   @discardableResult
   func emptyTrash(where isDue: (_ swarm: Substring, _ milliseconds: UInt64) -> Bool) throws -> Int {

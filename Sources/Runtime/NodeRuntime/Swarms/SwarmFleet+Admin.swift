@@ -72,7 +72,10 @@ extension SwarmFleet {
     else { return node.links.cancel(id) }
     tenant.isBackingUpForPeer = true
     node.links.beginResponse(id)
-    node.backUp(tenant.swarm, BackupOptions()) { [links = node.links] line in
+    // It joins the scheduled backups, and the requester judges what it omits.
+    var options = BackupOptions()
+    options.allowsIncomplete = true
+    node.backUp(tenant.swarm, options) { [links = node.links] line in
       tenant.isBackingUpForPeer = false
       _ = links.finishResponse(id, [Array(line.utf8)])
     }

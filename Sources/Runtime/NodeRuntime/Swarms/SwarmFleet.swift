@@ -312,9 +312,8 @@ final class SwarmFleet {
   private func emptyTrash() {
     trashDue = node.moment.instant + .seconds(3_600)
     let now = node.wallMilliseconds
-    let retention = UInt64(node.configuration.settings.trashDays) * 86_400_000
     offload { [files] in
-      try files.emptyTrash { _, time in now - min(now, time) >= retention }
+      try files.expireTrash(at: now)
     } completion: { [logger = node.logger] in
       if case .failure(let error) = $0 {
         logger.log(.warning, "cannot empty the trash", ["reason": "\(error)"])

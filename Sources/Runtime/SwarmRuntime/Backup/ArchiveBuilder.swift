@@ -45,6 +45,8 @@ package struct ArchiveBuilder {
     package var recipients: [ArchiveRecipient]
     /// The source of memory contents and keys; `nil` omits them.
     package var memories: (any MemorySource)?
+    /// Called with each block, part and bundle; an error abandons the archive.
+    var check: (ArchiveRecord) throws -> Void = { _ in }
 
     package init(
       directory: String, recipients: [ArchiveRecipient], memories: (any MemorySource)? = nil
@@ -263,6 +265,7 @@ package struct ArchiveBuilder {
     }
     func add(_ record: ArchiveRecord) throws {
       if isCancelled() { throw Cancelled() }
+      try target.check(record)
       try writer.append(record)
       try collector?.collect(record)
     }

@@ -6,6 +6,8 @@ package struct BackupOptions: Hashable, Sendable {
   package var directory: String?
   /// Whether to force a full backup.
   package var isFull = false
+  /// Whether to write an unencrypted archive even if it omits memories or hidden answers.
+  package var allowsIncomplete = false
   package var recipients: [ArchiveRecipient] = []
 
   package init() {}

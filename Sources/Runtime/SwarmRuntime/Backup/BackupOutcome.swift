@@ -19,7 +19,7 @@ package struct BackupOutcome: Sendable {
   package var archives: [ArchiveSummary] = []
   /// The spaces that the newest chain could not include, ascending.
   package var missingSpaces: [SpaceID] = []
-  /// The cause and remedy of the missing spaces; `nil` when there are none.
+  /// The cause and remedy of what the backups omit; `nil` when they are complete.
   package var missingReason: String?
 
   /// The newest archive in the directory; `nil` when there is none.

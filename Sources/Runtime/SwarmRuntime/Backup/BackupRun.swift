@@ -62,15 +62,24 @@ package struct BackupRun: Sendable {
   ///   - control: returns the encoded control state.
   ///   - isCancelled: polled while the archive is written.
   /// - Returns: the new archive, if any, and the directory's content.
-  /// - Throws: `BackupUnavailable` if the data is insufficient for an archive, or an I/O error.
+  /// - Throws: `BackupUnavailable` if the data is insufficient for an archive, `BackupKeyMissing`,
+  ///   or an I/O error.
   func run(
     in cluster: BackupCluster, scrubs: Bool = true, control: () throws -> [UInt8]?,
     unless isCancelled: @escaping () -> Bool = { false }
   ) throws -> BackupOutcome {
     let plan = BackupPlan(settings)
     var listing = try ArchiveDirectory(directory, of: SwarmSetup(configuration).chain, logger)
+    let recipients = BackupRecipients(
+      cluster: cluster.recipients, node: nodeRecipients, command: options?.recipients ?? [])
+    func makeMemories() throws -> StoredMemories {
+      try StoredMemories(
+        of: configuration, in: cluster, keyRecipients: recipients.keys, logger, unless: isCancelled)
+    }
+    let plain =
+      try recipients.archive.isEmpty ? plainBackup(after: listing, cluster, makeMemories()) : nil
     if options == nil, !plan.isDue(after: listing.archives, at: now) {
-      return try outcome(listing, cluster, created: nil, isTooSoon: true)
+      return try outcome(listing, cluster, plain, created: nil, isTooSoon: true)
     }
     func removeObsolete() {
       if isScheduledDirectory {
@@ -79,21 +88,15 @@ package struct BackupRun: Sendable {
     }
     // Delete first, to free space on a full disk.
     removeObsolete()
-    let recipients = BackupRecipients(
-      cluster: cluster.recipients, node: nodeRecipients, command: options?.recipients ?? [])
     let chain = ArchiveChain.chains(of: listing.archives).last
     var target = ArchiveBuilder.Target(directory: directory, recipients: recipients.archive)
     // Each recipient of the next archive must also be able to decrypt its predecessors.
     var continues = chain?.isDecryptable(by: recipients.archive) ?? true
-    if !recipients.archive.isEmpty {
+    if let plain {
+      target.check = plain.check
+    } else {
       if let chain, !chain.hasKeys(for: recipients.keys) { continues = false }
-      target.memories = try StoredMemories(
-        of: configuration, in: cluster, keyRecipients: recipients.keys, logger, unless: isCancelled)
-    } else if !cluster.isCurrent, let chain, chain.last.isEncrypted {
-      throw BackupUnavailable.recipientsUnknown
-    } else if let swarm = cluster.swarm, swarm.settings.isEncrypted {
-      throw BackupUnavailable(
-        "an encrypted swarm needs encrypted backups; see 'swarmoracle backup key --help'")
+      target.memories = try makeMemories()
     }
     var wantsFull = options?.isFull ?? false
     if !continues { wantsFull = true }
@@ -111,9 +114,22 @@ package struct BackupRun: Sendable {
     let created = try builder.make(after: previous, beyond: archivedHeight, control: state)
     if let created { listing.add(created) }
     removeObsolete()
-    var outcome = try outcome(listing, cluster, created: created, isTooSoon: false)
+    var outcome = try outcome(listing, cluster, plain, created: created, isTooSoon: false)
     outcome.wasScrubbed = scrubs
     return outcome
+  }
+
+  private func plainBackup(
+    after listing: ArchiveDirectory, _ cluster: BackupCluster, _ memories: StoredMemories
+  ) throws -> PlainBackup {
+    if !cluster.isCurrent, let chain = ArchiveChain.chains(of: listing.archives).last,
+      chain.last.isEncrypted
+    {
+      throw BackupUnavailable.recipientsUnknown
+    }
+    return try PlainBackup(
+      of: configuration, in: cluster, memories: memories,
+      allowsIncomplete: options?.allowsIncomplete ?? true, at: now)
   }
 
   private func isCorrupt(_ chain: ArchiveChain?, _ isCancelled: () -> Bool) -> Bool {
@@ -148,15 +164,17 @@ package struct BackupRun: Sendable {
   }
 
   private func outcome(
-    _ listing: ArchiveDirectory, _ cluster: BackupCluster, created: ArchiveSummary?,
+    _ listing: ArchiveDirectory, _ cluster: BackupCluster, _ plain: PlainBackup?,
+    created: ArchiveSummary?,
     isTooSoon: Bool
   ) throws -> BackupOutcome {
     let gaps = try (created ?? listing.archives.last)?.gaps() ?? MemoryGaps()
+    let gapReason = gaps.spaces.isEmpty ? nil : BackupRun.reason(for: gaps, in: cluster)
     return BackupOutcome(
       created: created, isTooSoon: isTooSoon, isScheduledDirectory: isScheduledDirectory,
       archives: listing.archives,
-      missingSpaces: gaps.spaces.keys.sorted(),
-      missingReason: gaps.spaces.isEmpty ? nil : BackupRun.reason(for: gaps, in: cluster))
+      missingSpaces: plain?.missingSpaces ?? gaps.spaces.keys.sorted(),
+      missingReason: plain == nil ? gapReason : plain?.missingReason)
   }
 
   private static func reason(for gaps: MemoryGaps, in cluster: BackupCluster) -> String {
@@ -169,8 +187,8 @@ package struct BackupRun: Sendable {
     }
     if cluster.recipients.isEmpty, gaps.spaces.values.contains(where: \.lacksKey) {
       reasons.append(
-        "replicas encrypt keys only to the cluster setting backupRecipients, which is empty; set "
-          + "it with 'swarmoracle settings backupRecipients sor1_...'")
+        "replicas encrypt keys only to the cluster setting backupRecipients, which is empty; "
+          + ArchiveSecret.creationSteps)
     }
     return reasons.isEmpty
       ? "the setting backupRecipients changed, or this node is lagging; back up again"

@@ -3,6 +3,7 @@ internal import Archives
 internal import Configuration
 internal import ControlCore
 internal import CoreKit
+internal import Glibc
 internal import NodeCore
 internal import Platform
 internal import Primitives
@@ -63,7 +64,7 @@ final class BackupScheduler {
   private var scrubbedMilliseconds: UInt64 = 0
   /// Whether a backup is in progress, from reading the cluster's setting to its result.
   private var isBackingUp = false
-  /// A description of the spaces that the scheduled archives lack, if any.
+  /// A description of what the scheduled archives lack, if anything.
   private(set) var incompleteReason: String?
   private(set) var status = BackupStatus()
   let isStopping = StopFlag()
@@ -185,6 +186,7 @@ final class BackupScheduler {
           isStopping.isSet
         }
       }
+      .mapError(BackupScheduler.explained)
       var archives: [ArchiveSummary]?
       if case .failure = result, let directory {
         // The age of the last good backup then comes from the directory, if it is readable.
@@ -196,6 +198,14 @@ final class BackupScheduler {
           result, isManual: options != nil, started: (now, start), newestMilliseconds: newest)
       }
     }
+  }
+
+  /// Adds the remedy to the error that the service's unit causes for most directories.
+  private static func explained(_ error: any Error) -> any Error {
+    guard let failure = error as? IOError, failure.code == EROFS else { return error }
+    return BackupUnavailable(
+      "\(failure); under systemd, use /var/backups/swarmoracle, or add ReadWritePaths=DIR with "
+        + "'systemctl edit swarmoracle@NAME'")
   }
 
   private static func encode(_ state: Monitor<ControlState?>) -> [UInt8]? {
@@ -232,6 +242,7 @@ final class BackupScheduler {
     case .failure(let error):
       counters.failed += 1
       if !isManual {
+        if error is BackupKeyMissing { incompleteReason = "\(error)" }
         progress?.record(
           failure: "\(error)", at: started.milliseconds, newestMilliseconds: newestMilliseconds)
       }
@@ -256,7 +267,7 @@ final class BackupScheduler {
         "memories": created.inventory.map {
           "\($0.contents) texts, \($0.keys) keys, \($0.lostContents) texts lost"
         }
-          ?? "omitted: the backup is not encrypted; set backupRecipients",
+          ?? "none: the backup is not encrypted",
       ])
   }
 
@@ -272,6 +283,7 @@ final class BackupScheduler {
     let spaces = outcome.missingSpaces
     counters.missingSpaces = UInt64(spaces.count)
     incompleteReason = outcome.missingReason.map { reason in
+      guard !spaces.isEmpty else { return reason }
       let names = spaces.prefix(3).map { "\($0)" } + (spaces.count > 3 ? ["..."] : [])
       return "backups lack memories of \(spaces.count) spaces (\(names.joined(separator: ", "))): "
         + reason

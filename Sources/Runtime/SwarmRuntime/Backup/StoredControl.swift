@@ -1,6 +1,6 @@
 internal import Journal
 internal import Platform
-internal import Configuration
+package import Configuration
 package import ControlCore
 internal import ControlStorage
 internal import Records
@@ -17,6 +17,13 @@ package enum StoredControl {
     let bytes = state.snapshotBytes
     try StoredFile.replace("\(directory)/\(fileName)", with: bytes)
     return bytes.count
+  }
+
+  /// Returns whether a node's backups have a recipient; `nil` if the node cannot know yet.
+  package static func hasBackupKey(_ configuration: NodeConfiguration) throws -> Bool? {
+    if let backup = configuration.settings.backup, !backup.recipients.isEmpty { return true }
+    guard let log = try state(of: configuration), log.term > 0 else { return nil }
+    return !log.state.settings.backupRecipients.isEmpty
   }
 
   static func copy(in directory: String) throws -> ControlState {

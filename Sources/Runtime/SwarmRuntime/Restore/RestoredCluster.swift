@@ -40,9 +40,13 @@ package struct RestoredCluster {
     return report
   }
 
-  /// Writes the Raft log of a new cluster, which starts with the given swarms.
-  package func createControlLog(with swarms: [SwarmRestore] = [], isCopy: Bool = false) throws {
-    let step = try Self.controlStep(for: genesis, after: control, with: swarms, isCopy: isCopy)
+  /// Writes the Raft log of a new cluster, which starts with the given swarms, and has `recipient`
+  /// among its `backupRecipients`.
+  package func createControlLog(
+    with swarms: [SwarmRestore] = [], isCopy: Bool = false, recipient: ArchiveRecipient? = nil
+  ) throws {
+    let step = try Self.controlStep(
+      for: genesis, after: control, with: swarms, isCopy: isCopy, recipient: recipient)
     let opened = try ControlStorage.open(
       directory: "\(data)/control", newRaftIncarnation: 0, onDurable: { _ in }, onFailure: { _ in })
     guard opened.isNew else { throw StartError("\(data) already contains a Raft log") }
@@ -54,12 +58,16 @@ package struct RestoredCluster {
 
   /// Returns the first write to a new cluster's Raft log, or throws if no node could start from it.
   static func controlStep(
-    for cluster: Genesis, after control: ControlState?, with swarms: [SwarmRestore], isCopy: Bool
+    for cluster: Genesis, after control: ControlState?, with swarms: [SwarmRestore], isCopy: Bool,
+    recipient: ArchiveRecipient? = nil
   ) throws -> ControlWrite {
     try ControlSuccession.step(
       for: cluster.voters.map(\.node), after: control?.snapshotBytes,
       webhookCursor: isCopy ? Webhook.pausedCursor : Webhook.originCursor,
       protocolVersion: cluster.controlProtocolVersion
-    ) { try $0.add(swarms.map { ($0.plan, $0.original) }, isCopy: isCopy) }
+    ) { state in
+      if let recipient { state.addInitialRecipient(recipient.key) }
+      try state.add(swarms.map { ($0.plan, $0.original) }, isCopy: isCopy)
+    }
   }
 }
