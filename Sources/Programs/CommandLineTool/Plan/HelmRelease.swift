@@ -23,7 +23,6 @@ struct HelmRelease {
     replicas: \(founderCount)
 
     """
-  static let backupKeyFileName = "backup.secret"
   private static let founderCount = 4
   private static let groupCapacity = 60
   private static let groupLifetimeMilliseconds = 365 * 86_400_000
@@ -119,8 +118,6 @@ struct HelmRelease {
       ]
       return JSONMember(key: pod, value: fields)
     }
-    let secret = ArchiveSecret.generate()
-    try secret.create(at: Files.resolve(Self.backupKeyFileName, in: plan))
     let values: JSONValue = [
       "clusterDomain": .string(clusterDomain), "release": .string("\(name).\(namespace)"),
       "founders": .object(founders),
@@ -129,7 +126,6 @@ struct HelmRelease {
         "masterKey": try masterKey(invitation.name),
       ],
       "tls": Self.tlsValues(invitation.files),
-      "backups": ["recipients": .strings([secret.recipient.text])],
     ]
     try Files.create(
       Files.resolve(Self.valuesFileName, in: plan), JSONLayout.bytes(values), mode: 0o600)
