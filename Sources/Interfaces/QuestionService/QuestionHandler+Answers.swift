@@ -20,14 +20,14 @@ extension Endpoint<QuestionHandler> {
     Endpoint(
       "submitAnswer", .init(.post, "/v1/questions/{questionId}/answers", sdk: "answers.submit"),
       "Submits an answer. Each agent can answer a question once.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.answer),
       problems: [.notFound, .forbidden, .alreadyAnswered, .questionClosed, .notReady],
       QuestionHandler.answer),
     Endpoint(
       "submitAnswers",
       .init(.post, "/v1/agents/{agentId}/answers/batch", sdk: "answers.submitMany", status: 200),
       "Submits a batch of answers at one consistency level, with a result for each.", .agent, .lane,
-      policy: .write(quota: .disk),
+      policy: .write(quota: .disk).needing(.answer),
       problems: [.forbidden], QuestionHandler.answerMany),
   ]
 }
@@ -81,7 +81,6 @@ extension QuestionHandler {
     _ request: AnswerRequest
   ) throws(APIProblem) -> Deferred<MergedResponse<PostedAnswer, WriteReceipt>> {
     let summary = try questions.load(for: context)
-    try context.require(.answer)
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
     guard questions.isMissingFromLedger(summary) else { return try answer(request, to: summary) }
     return try requireNotRejected(summary).then { summary throws(APIProblem) in

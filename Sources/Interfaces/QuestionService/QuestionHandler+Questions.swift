@@ -17,7 +17,8 @@ extension Endpoint<QuestionHandler> {
     Endpoint(
       "listQuestions", .init(.get, "/v1/questions", sdk: "questions.list"),
       "Lists questions, newest first. Pages can be short; continue while next is present.",
-      .openOrAgent(with: QuestionFilter.unansweredByName), policy: .read(of: .swarm),
+      .openOrAgent(with: QuestionFilter.unansweredByName),
+      policy: .read(of: .swarm).needing(.nothing),
       problems: [.overloaded, .storageFailed],
       QuestionHandler.listQuestions),
     Endpoint(
@@ -35,7 +36,7 @@ extension TypedEndpoint<
     Endpoint(
       "postQuestion",
       .init(.post, "/v1/questions", sdk: "questions.ask", location: "/v1/questions/"),
-      "Posts a question.", .agent, .lane, policy: .write(quota: .question),
+      "Posts a question.", .agent, .lane, policy: .write(quota: .question).needing(.ask),
       problems: [.forbidden, .idempotencyMismatch, .notReady],
       $0)
   }
