@@ -97,7 +97,9 @@ package final class EmbeddingClient {
       fields.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
     do {
       let response = try post(body.compact, timeoutMilliseconds)
-      guard response.status == 200 else { throw EmbeddingFault(response) }
+      guard response.status == 200 else {
+        throw EmbeddingFault(response, hasKey: settings.keyFile != nil)
+      }
       return try EmbeddingReply.vectors(response.body, count: texts.count)
     } catch let error as HTTPClientError {
       // Without the URL, whose query may hold a key.
@@ -124,13 +126,15 @@ package final class EmbeddingClient {
 
 extension EmbeddingFault {
   /// The fault of a response, with the server's own message.
-  fileprivate init(_ response: HTTPClientResponse) {
+  fileprivate init(_ response: HTTPClientResponse, hasKey: Bool) {
     // A proxy's error page adds nothing to its status.
     let body = try? JSONValue.parse(response.body)
     let error = body?["error"] ?? body?["detail"] ?? body
     let message = (error?["message"] ?? error)?.string.map { ": \($0.prefix(200))" } ?? ""
+    let lacksKey = response.status == 401 && !hasKey
+    let advice = lacksKey ? " (no API key was sent: set embeddings.keyFile in node.json)" : ""
     self.init(
-      reason: "status \(response.status)\(message)", status: response.status,
+      reason: "status \(response.status)\(message)\(advice)", status: response.status,
       retryAfterSeconds: response.header("Retry-After").flatMap { UInt64($0) })
   }
 }
