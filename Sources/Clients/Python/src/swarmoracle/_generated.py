@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
 from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
-from ._model import OMITTED, deletion_filter
+from ._model import OMITTED, condition
 from ._model import Timestamp, TypedEvent, camel_case
 
 ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
@@ -6100,16 +6100,16 @@ class MemoriesResource(Resource):
         self,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        space: str | None = OMITTED,
-        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = OMITTED,
-        session: str | None = OMITTED,
-        tags: Sequence[str] | None = OMITTED,
-        since: Timestamp | None = OMITTED,
-        until: Timestamp | None = OMITTED,
-        minimum_reward: float | None = OMITTED,
-        success: bool | None = OMITTED,
-        key: str | None = OMITTED,
-        metadata: Any | None = OMITTED,
+        space: str = OMITTED,
+        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] = OMITTED,
+        session: str = OMITTED,
+        tags: Sequence[str] = OMITTED,
+        since: Timestamp = OMITTED,
+        until: Timestamp = OMITTED,
+        minimum_reward: float = OMITTED,
+        success: bool = OMITTED,
+        key: str = OMITTED,
+        metadata: Any = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> MemoriesForgotten:
@@ -6132,7 +6132,7 @@ class MemoriesResource(Resource):
             "POST",
             "/v1/memories/forget",
             query=given({"consistency": consistency}),
-            body=deletion_filter({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
+            body=given({"space": condition("space", space), "kinds": condition("kinds", kinds), "session": condition("session", session), "tags": condition("tags", tags), "since": condition("since", since), "until": condition("until", until), "minimumReward": condition("minimum_reward", minimum_reward), "success": condition("success", success), "key": condition("key", key), "metadata": condition("metadata", metadata)}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10356,16 +10356,16 @@ class AsyncMemoriesResource(AsyncResource):
         self,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        space: str | None = OMITTED,
-        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] | None = OMITTED,
-        session: str | None = OMITTED,
-        tags: Sequence[str] | None = OMITTED,
-        since: Timestamp | None = OMITTED,
-        until: Timestamp | None = OMITTED,
-        minimum_reward: float | None = OMITTED,
-        success: bool | None = OMITTED,
-        key: str | None = OMITTED,
-        metadata: Any | None = OMITTED,
+        space: str = OMITTED,
+        kinds: Sequence[Literal["episode", "skill", "fact", "event", "insight"]] = OMITTED,
+        session: str = OMITTED,
+        tags: Sequence[str] = OMITTED,
+        since: Timestamp = OMITTED,
+        until: Timestamp = OMITTED,
+        minimum_reward: float = OMITTED,
+        success: bool = OMITTED,
+        key: str = OMITTED,
+        metadata: Any = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> MemoriesForgotten:
@@ -10388,7 +10388,7 @@ class AsyncMemoriesResource(AsyncResource):
             "POST",
             "/v1/memories/forget",
             query=given({"consistency": consistency}),
-            body=deletion_filter({"space": space, "kinds": kinds, "session": session, "tags": tags, "since": since, "until": until, "minimumReward": minimum_reward, "success": success, "key": key, "metadata": metadata}),
+            body=given({"space": condition("space", space), "kinds": condition("kinds", kinds), "session": condition("session", session), "tags": condition("tags", tags), "since": condition("since", since), "until": condition("until", until), "minimumReward": condition("minimum_reward", minimum_reward), "success": condition("success", success), "key": condition("key", key), "metadata": condition("metadata", metadata)}),
             key=named(idempotency_key),
             timeout=timeout,
         )
