@@ -191,6 +191,20 @@ import Testing
     }
   }
 
+  @Test func `a failure is retried after a delay that doubles up to the interval`() {
+    var progress = progress()
+    var now = Self.start
+    for seconds: UInt64 in [2, 4, 8, 16, 32, 64, 128, 256, 300, 300] {
+      progress.record(failure: "no snapshot", at: now)
+      now += seconds * 1_000
+      #expect(!progress.isDue(at: now - 1))
+      #expect(progress.isDue(at: now))
+    }
+    progress.recordSuccess(at: now)
+    progress.record(failure: "no room", at: now)
+    #expect(progress.isDue(at: now + 2_000))
+  }
+
   @Test func `a failure after a restart keeps the age of the last good backup`() {
     var progress = progress()
     progress.record(failure: "no room", at: Self.start, newestMilliseconds: Self.start - 5_000)

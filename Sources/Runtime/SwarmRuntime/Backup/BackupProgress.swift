@@ -3,10 +3,14 @@
 package struct BackupProgress: Sendable {
   /// The number of intervals after which a backup is overdue.
   private static let intervalsMax: UInt64 = 3
+  /// The delay after a first failure. A node that has just joined cannot back up for a moment.
+  private static let retryMillisecondsMin: UInt64 = 2_000
 
   private let intervalMilliseconds: UInt64
   private let startedMilliseconds: UInt64
   private var lastRunMilliseconds: UInt64?
+  /// The delay after the last failure, which doubles up to the interval.
+  private var retryMilliseconds: UInt64 = 0
   /// The recovery point: all writes up to this time are archived.
   private(set) var coveredMilliseconds: UInt64?
   /// The error of the last backup.
@@ -23,7 +27,8 @@ package struct BackupProgress: Sendable {
   /// Whether the next run is due.
   package func isDue(at now: UInt64) -> Bool {
     guard let lastRunMilliseconds else { return true }
-    return BackupPlan.hasPassed(intervalMilliseconds, since: lastRunMilliseconds, at: now)
+    let delay = failure == nil ? intervalMilliseconds : retryMilliseconds
+    return BackupPlan.hasPassed(delay, since: lastRunMilliseconds, at: now)
   }
 
   /// Records that everything that the node held at `now` is archived.
@@ -44,6 +49,8 @@ package struct BackupProgress: Sendable {
   package mutating func record(failure: String, at now: UInt64, newestMilliseconds: UInt64? = nil) {
     coveredMilliseconds = coveredMilliseconds ?? newestMilliseconds
     lastRunMilliseconds = now
+    let delay = self.failure == nil ? Self.retryMillisecondsMin : 2 * retryMilliseconds
+    retryMilliseconds = min(delay, intervalMilliseconds)
     self.failure = failure
   }
 
