@@ -26,7 +26,7 @@ class RestoreCase(RecoveryCase):
 
     def protections(self, directory):
         settings = json.loads((self.home / directory / "node-1/node.json").read_text())
-        marks = {"tls": "certificateFile", "encryption": "masterKeyFile", "closed": '"access"'}
+        marks = {"tls": "certificateFile", "encryption": "masterKeyFile", "closed": '"access"', "backups": '"backup"'}
         return {name for name, mark in marks.items() if mark in json.dumps(settings)}
 
     def count_nodes(self, directory):
@@ -153,7 +153,7 @@ class Newest(RestoreCase):
 
 
 class Protection(RestoreCase):
-    ALL = frozenset({"tls", "encryption", "closed"})
+    ALL = frozenset({"tls", "encryption", "closed", "backups"})
 
     def back_up_secure_node(self):
         """Leaves the archives of a stopped secure node with a memory and an open swarm."""
@@ -182,7 +182,7 @@ class Protection(RestoreCase):
         self.tool("backup create local/node-1 --to again")
         self.tool("backup verify again --secret local/backup.secret")
         self.tool("cluster plan 192.0.2.1 --from archives --dir open --insecure")
-        self.assertEqual(self.protections("open"), {"encryption"})
+        self.assertEqual(self.protections("open"), {"encryption", "backups"})
 
     def test_a_secure_cluster_that_still_runs_is_not_recovered_or_split(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))

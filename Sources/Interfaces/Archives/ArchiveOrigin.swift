@@ -9,6 +9,7 @@ package struct NodeSecurity: OptionSet, Hashable, Sendable {
   package static let tls = NodeSecurity(rawValue: 1)
   package static let encryptionAtRest = NodeSecurity(rawValue: 2)
   package static let closedAccess = NodeSecurity(rawValue: 4)
+  package static let scheduledBackups = NodeSecurity(rawValue: 8)
 
   package let rawValue: UInt8
 
@@ -20,6 +21,7 @@ package struct NodeSecurity: OptionSet, Hashable, Sendable {
     if settings.apiTLS != nil { insert(.tls) }
     if settings.masterKeyFile != nil { insert(.encryptionAtRest) }
     if settings.access != .open { insert(.closedAccess) }
+    if settings.backup != nil { insert(.scheduledBackups) }
   }
 
   /// Reads the protections of an existing node, whose master key may come from its environment.

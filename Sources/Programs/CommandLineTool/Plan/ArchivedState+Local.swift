@@ -27,6 +27,7 @@ extension ArchivedState {
       var node = node
       if authority != nil { node.apiTLS = PrivateAuthority.tlsFiles }
       if security.contains(.closedAccess) { node.access = .closed }
+      if security.contains(.scheduledBackups) { node.backup = .standard }
       return node
     }
     let files = try settings.compactMap { _ in try authority?.files(for: []) }

@@ -51,8 +51,8 @@ final class ArchivedState {
     isCopy = arguments.has("allow-copy")
     acceptsLess = arguments.has(Self.allowIncomplete.name)
     let recorded = try NodeSecurity(([main] + swarms).map { try $0.recordedSecurity() })
-    // Encryption stays, because no client notices it.
-    security = arguments.has("insecure") ? recorded.intersection(.encryptionAtRest) : recorded
+    // Encryption and backups stay, because no client notices them.
+    security = arguments.has("insecure") ? recorded.subtracting([.tls, .closedAccess]) : recorded
   }
 
   var exitStatus: Int32 {
@@ -218,9 +218,8 @@ extension RestoredCluster {
         "\(lostAnswerCount) hidden answers cannot be revealed: that takes an encrypted backup "
           + "of their node, or of enough other validators")
     }
-    for line in pending.warnings + MemoryFindings(report).lines { console.error(line) }
-    let hasGaps = !report.isIncluded || report.lockedKeys > 0 || !report.incompleteSpaces.isEmpty
-    let isIncomplete = archives.mustBeComplete && report.missing > 0 && hasGaps
-    return (report.memories, !isIncomplete)
+    let findings = MemoryFindings(report, mustBeComplete: archives.mustBeComplete)
+    for line in pending.warnings + findings.lines { console.error(line) }
+    return (report.memories, !(archives.mustBeComplete && findings.isFailure))
   }
 }

@@ -79,7 +79,8 @@ enum PlanCommand {
     let builder = state?.initialState(console)
     try make(plan, in: directory, archives: arguments.has("archives"), with: builder)
     if let warning = ClusterBootstrap.warning(count: plan.hosts.count) { console.error(warning) }
-    console.write(try PlanInstructions(plan, directory: directory).text(console))
+    let instructions = try PlanInstructions(plan, directory: directory, isRestored: state != nil)
+    console.write(instructions.text(console))
     if let state { console.write(try state.instructions(in: directory)) }
     return state?.exitStatus ?? ExitStatus.success
   }

@@ -9,8 +9,10 @@ struct PlanInstructions {
   private let plan: ClusterPlan
   private let directory: String
   private let file: ClusterFile
+  private let isRestored: Bool
 
-  init(_ plan: ClusterPlan, directory: String) throws {
+  init(_ plan: ClusterPlan, directory: String, isRestored: Bool) throws {
+    self.isRestored = isRestored
     self.plan = plan
     self.directory = directory
     file = try ClusterFile(in: directory)
@@ -57,11 +59,13 @@ struct PlanInstructions {
   private var backupSteps: String {
     let archives = BackupSettings.standard.directory
     let secret = ShellText.quoted(Files.resolve(ArchiveSecret.fileName, in: directory))
+    // Among the lost cluster's archives, the next restore could not tell which cluster is meant.
+    let destination = isRestored ? "\(archives)-\(file.cluster.prefix(8))" : archives
     let copies = zip(plan.hosts, file.nodes).map { host, node in
       let name = "node-\(node.index)"
       let address = host.name.contains(":") ? "[\(host.name)]" : host.name
       return "  rsync -a --mkpath root@\(address):\(PlanInstructions.service)/\(name)/\(archives)/ "
-        + "\(archives)/\(name)\n"
+        + "\(destination)/\(name)\n"
     }
     return """
       Every five minutes, each node backs up to the directory \(archives) in its own. Copy those off

@@ -95,6 +95,8 @@ struct SwarmInstaller {
   /// release, whose restores keep their exit status, it only reports that.
   private func checkSecurity(of archives: ArchiveSet, _ original: ArchivedSwarm) throws {
     var lacking = try archives.recordedSecurity().subtracting(NodeSecurity(node))
+    // Any host can make the backups, and `no-backups` reports that none does.
+    lacking.remove(.scheduledBackups)
     let settings = original.scope.settings
     if settings.isOn(.registration), settings.isOn(.reads) { lacking.remove(.closedAccess) }
     // `SwarmRestore` refuses that, whatever the options are.
