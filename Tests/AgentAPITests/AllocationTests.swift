@@ -14,6 +14,8 @@ import Testing
 @Suite(.enabled(if: isOptimized))
 struct AllocationTests {
   private let http = TestClient()
+  /// Too long for a small string.
+  private let host = HTTPField("Host", "198.51.100.200:8001")
 
   /// Returns the mean allocations per request, after a warm-up that excludes one-time setup.
   private func allocations(_ request: () throws -> Void) rethrows -> UInt64 {
@@ -24,7 +26,7 @@ struct AllocationTests {
   }
 
   private func readAllocations(_ target: String) throws -> UInt64 {
-    let request = try #require(HTTPRequest(.get, target))
+    let request = try #require(HTTPRequest(.get, target, headers: [host]))
     let responder = Responder(
       park: { true }, respond: { _ in }, stream: { _, _ in RecordingSink() })
     return allocations { http.api.handle(request, responder) }

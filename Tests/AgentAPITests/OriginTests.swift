@@ -15,7 +15,7 @@ struct OriginTests {
     allowing: [String] = [OriginTests.app]
   ) -> HTTPResponse? {
     var response: HTTPResponse?
-    let api = AgentAPI(AgentService(backend: node), origins: allowing)
+    let api = AgentAPI(AgentService(backend: node), origins: OriginPolicy(allowlist: allowing))
     guard let request = HTTPRequest(method, target, headers: headers) else { return nil }
     api.handle(
       request,

@@ -141,7 +141,7 @@ struct ServiceTests {
     let heads = [
       "", "POST /v1/questions HTTP/1.1\r\nHost: a\r\nContent-Length: 4000\r\n\r\n",
       "GET /v1/status HTTP/1.1\r\nHost: a\r\n",
-      "POST /v1/agents/register HTTP/1.1\r\nHost: a\r\n"
+      "POST /v1/agents/register HTTP/1.1\r\nHost: localhost\r\n"
         + "Content-Type: application/json\r\nTransfer-Encoding: chunked\r\n\r\n",
     ]
     for round in 0..<40 {

@@ -5,7 +5,7 @@ extension HTTPRequest {
   /// validated.
   package init?(
     _ method: HTTPMethod, _ target: String, headers: [HTTPField] = [], body: [UInt8] = [],
-    isHead: Bool = false
+    isHead: Bool = false, remoteAddress: String = "127.0.0.1"
   ) {
     guard let parts = RequestTarget(Array(target.utf8)) else { return nil }
     var fields = HTTPHeaders(fieldCount: headers.count, byteCount: 0)
@@ -18,6 +18,6 @@ extension HTTPRequest {
     }
     self.init(
       id: 0, method: method, isHead: isHead, target: target, segments: parts.segments,
-      query: parts.query, headers: fields, body: body, remoteAddress: "127.0.0.1")
+      query: parts.query, headers: fields, body: body, remoteAddress: remoteAddress)
   }
 }

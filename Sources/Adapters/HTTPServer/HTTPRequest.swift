@@ -39,6 +39,11 @@ package struct HTTPRequest: Sendable {
   /// The client's numeric address without port.
   package let remoteAddress: String
 
+  /// Whether the client has connected from a loopback address.
+  package var isFromLoopback: Bool {
+    remoteAddress.utf8.starts(with: "127.".utf8) || remoteAddress == "::1"
+  }
+
   /// The first value of a query name.
   package func query(_ name: String) -> String? {
     for item in query where item.name == name { return item.value }
@@ -91,6 +96,12 @@ package struct HTTPHeaders: Sendable {
     return nil
   }
 
+  /// The bytes of a field's first value. Unlike the subscript, it never allocates.
+  package func bytes(of name: String) -> ArraySlice<UInt8>? {
+    for field in fields where matches(field, name) { return bytes(of: field) }
+    return nil
+  }
+
   /// Every value of a field in received order.
   package func values(_ name: String) -> [String] {
     fields.filter { matches($0, name) }.map { value(of: $0) }
@@ -117,8 +128,12 @@ package struct HTTPHeaders: Sendable {
   }
 
   private func value(of field: Field) -> String {
+    String(decoding: bytes(of: field), as: UTF8.self)
+  }
+
+  private func bytes(of field: Field) -> ArraySlice<UInt8> {
     let start = Int(field.nameStart + field.nameCount)
-    return String(decoding: block[start..<start + Int(field.valueCount)], as: UTF8.self)
+    return block[start..<start + Int(field.valueCount)]
   }
 }
 

@@ -18,8 +18,8 @@ package import WebSockets
 /// Every route runs the same checks in the same order, and reports the first failure:
 ///
 /// ```
-/// path (404) ─ method (405) ─ X-Require (503) ─ position (422, 503) ─ Accept (406)
-///   ─ token (401, 403) ─ query (422) ─ media type (415) ─ JSON (400) ─ fields (422)
+/// path (404) ─ method (405) ─ X-Require (503) ─ Host (403) ─ position (422, 503)
+///   ─ Accept (406) ─ token (401, 403) ─ query (422) ─ media type (415) ─ JSON (400) ─ fields (422)
 ///   ─ resource (404) ─ capability (403) ─ state (409, 422) ─ write or read (500, 503, 504)
 /// ```
 ///
@@ -33,7 +33,7 @@ package final class AgentAPI {
   let offer: NodeOffer
   /// The open Model Context Protocol (MCP) subscriptions.
   let subscriptions: MCPSubscriptions
-  private let origins: OriginPolicy
+  let origins: OriginPolicy
   private let sockets: SocketServer?
   private var openSockets = ObjectMap<WebSocket>()
   private var parkedCount = 0
@@ -47,17 +47,16 @@ package final class AgentAPI {
   /// Admission control for reads with large results.
   let admission: Admission
 
-  /// Exposes a service, with WebSockets if `sockets` is set. `origins` lists the allowed CORS
-  /// origins.
+  /// Exposes a service, with WebSockets if `sockets` is set.
   package init(
-    _ service: AgentService, origins: [String] = [],
+    _ service: AgentService, origins: OriginPolicy = OriginPolicy(),
     sockets: SocketServer? = nil,
     topics: TopicRegistry? = nil, budget: ByteBudget = ByteBudget()
   ) {
     self.service = service
 
     admission = Admission(budget, at: service.backend)
-    self.origins = OriginPolicy(allowlist: origins)
+    self.origins = origins
     self.sockets = sockets
     self.topics =
       topics
@@ -138,7 +137,7 @@ package final class AgentAPI {
   /// Handles a request, and responds immediately or later on the same thread.
   ///
   /// This is the only place that responds to a routed request or parks it.
-  package func handle(_ request: HTTPRequest, _ responder: Responder) {
+  package func handle(_ request: HTTPRequest, _ responder: Responder, isForwarded: Bool = false) {
     let start = service.backend.now
     let responder = traced(responder.adding(origins.fields(for: request.headers)), request)
     var route = APIMetrics.noRoute
@@ -161,7 +160,7 @@ package final class AgentAPI {
         release = state
         incoming.isDisconnected = { state.hasHappened || responder.isDisconnected() }
       }
-      switch try reply(to: incoming) {
+      switch try reply(to: incoming, isForwarded: isForwarded) {
       case .now(let reply): send(reply, route, since: start, responder, requirement)
       case .later(let begin): park(begin, incoming, route, responder, release)
       }
@@ -250,6 +249,17 @@ package final class AgentAPI {
   }
 
   // MARK: Request processing
+
+  private func reply(to incoming: IncomingRequest, isForwarded: Bool) throws(APIProblem)
+    -> Deferred<Reply>
+  {
+    guard needsTokenForHost(incoming, isForwarded: isForwarded) else {
+      return try reply(to: incoming)
+    }
+    return try authenticateForeignHost(incoming).then { [self] _ throws(APIProblem) in
+      try reply(to: incoming)
+    }
+  }
 
   private func reply(to incoming: IncomingRequest) throws(APIProblem) -> Deferred<Reply> {
     if case .handler(let handler) = incoming.route.source {

@@ -8,6 +8,7 @@ internal import Wire
 /// The text is `sot1_` and the base 32 of: version 1 · genesis · introducer key · introducer
 /// address · guest seed · expiry · the introducer's signature over the hash of the preceding bytes
 /// · eight bytes of the hash of the preceding bytes. Version 2 has a checkpoint after the expiry.
+/// The version's high bit marks an insecure cluster.
 /// It is a bearer secret: any holder can join until it expires.
 package struct JoinToken: Hashable, SignedValue {
   package static let signatureDomain = SignatureDomain.joinToken
@@ -17,6 +18,7 @@ package struct JoinToken: Hashable, SignedValue {
   /// The host in the address of a group invitation, whose nodes have their own (RFC 2606).
   package static let groupHost = "group.invalid"
   private static let versions: ClosedRange<UInt8> = 1...2
+  private static let insecureBit: UInt8 = 0x80
   private static let checksumBytes = 8
 
   package let genesis: Genesis
@@ -30,6 +32,8 @@ package struct JoinToken: Hashable, SignedValue {
   package let expiresMilliseconds: UInt64
   /// The validators of the latest epoch at issue time; `nil` in version 1.
   package let checkpoint: EpochCheckpoint?
+  /// Whether the operator chose an insecure cluster, which the new node inherits.
+  package let isInsecure: Bool
   package let signature: Signature
 
   package var cluster: ClusterID { genesis.cluster }
@@ -47,7 +51,7 @@ package struct JoinToken: Hashable, SignedValue {
   /// Issues a join token, signed with the introducer's `key`.
   package init(
     genesis: Genesis, address: AdvertisedAddress, guestSeed: Digest, expiresMilliseconds: UInt64,
-    checkpoint: EpochCheckpoint? = nil, signedWith key: SigningKey
+    checkpoint: EpochCheckpoint? = nil, isInsecure: Bool = false, signedWith key: SigningKey
   ) {
     precondition(
       address.port != 0 && !address.isUnspecified, "\(address) is not a dialable address")
@@ -57,8 +61,10 @@ package struct JoinToken: Hashable, SignedValue {
     self.guestSeed = guestSeed
     self.expiresMilliseconds = expiresMilliseconds
     self.checkpoint = checkpoint
+    self.isInsecure = isInsecure
     let body = JoinToken.body(
-      genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint)
+      genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint,
+      isInsecure: isInsecure)
     signature = key.sign(Blake2b.hash(body, .joinToken), as: .joinToken)
   }
 
@@ -80,15 +86,18 @@ package struct JoinToken: Hashable, SignedValue {
   }
 
   private var body: [UInt8] {
-    JoinToken.body(genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint)
+    JoinToken.body(
+      genesis, introducer, address, guestSeed, expiresMilliseconds, checkpoint,
+      isInsecure: isInsecure)
   }
 
   private static func body(
     _ genesis: Genesis, _ introducer: NodeID, _ address: AdvertisedAddress, _ guestSeed: Digest,
-    _ expiresMilliseconds: UInt64, _ checkpoint: EpochCheckpoint?
+    _ expiresMilliseconds: UInt64, _ checkpoint: EpochCheckpoint?, isInsecure: Bool
   ) -> [UInt8] {
     var writer = WireWriter()
-    writer.write(UInt8(checkpoint == nil ? 1 : 2))
+    let version: UInt8 = checkpoint == nil ? 1 : 2
+    writer.write(isInsecure ? version | insecureBit : version)
     genesis.encode(into: &writer)
     writer.write(introducer.key)
     writer.writeText(address.description)
@@ -131,8 +140,10 @@ extension JoinToken {
   private init(content: [UInt8]) throws(WireError) {
     var cursor = WireCursor()
     let span = content.span.bytes
-    let version = try cursor.readUInt8(span)
-    guard JoinToken.versions.contains(version) else { throw .unknownTag(version) }
+    let first = try cursor.readUInt8(span)
+    isInsecure = first & JoinToken.insecureBit != 0
+    let version = first & ~JoinToken.insecureBit
+    guard JoinToken.versions.contains(version) else { throw .unknownTag(first) }
     genesis = try Genesis(from: span, at: &cursor)
     introducer = NodeID(key: try cursor.readDigest(span))
     let text = try cursor.readText(span, limit: AdvertisedAddress.bytesMax)

@@ -54,6 +54,7 @@ private struct SettingsView: DescribedObject {
   let settings: ControlSettings
   /// The restrictions that this node enforces regardless of the settings.
   let forcedSettings: Set<ControlSetting>
+  let exposure: Exposure
 
   static var title: String? { "Settings" }
   static let properties: [Property<SettingsView>] = [
@@ -79,6 +80,12 @@ private struct SettingsView: DescribedObject {
     ) {
       $0.forcedSettings.isEmpty ? nil : $0.forcedSettings.map(\.name).sorted()
     },
+    Property(
+      optional: "exposure",
+      note:
+        "Who can reach this node: loopback, network, or insecure if the operator chose to serve "
+        + "the network without tokens or TLS."
+    ) { Optional($0.exposure.rawValue) },
   ]
 }
 
@@ -115,7 +122,9 @@ extension ControlHandler {
       guard case .settings(let settings) = content else {
         preconditionFailure("expected settings")
       }
-      return SettingsView(settings: settings, forcedSettings: plane.access.forcedSettings)
+      return SettingsView(
+        settings: settings, forcedSettings: plane.access.forcedSettings,
+        exposure: plane.access.exposure)
     }
   }
 
@@ -135,6 +144,18 @@ extension ControlHandler {
     }
   }
 
+  /// Refuses to open a cluster that would then stop serving other hosts.
+  private func checkOpening(_ setting: ControlSetting) throws(APIProblem) {
+    let isAccessSetting = setting == .registration || setting == .reads
+    guard isAccessSetting, plane.access.swarmID == nil, plane.access.exposure == .network else {
+      return
+    }
+    throw APIProblem(
+      field: "value", rule: "conflict",
+      "cannot be open on a network address; to admit anyone, first run 'swarmoracle operator "
+        + "rotate-token --access open'")
+  }
+
   private func setting(
     _ request: SettingRequest, named name: String
   ) throws(APIProblem) -> (ControlOperation, ChangedSetting.Value) {
@@ -151,6 +172,7 @@ extension ControlHandler {
             + "policy is \(keywords[1])"
         )
       }
+      if keyword == keywords[0] { try checkOpening(setting) }
       return (.setSetting(setting, value: keyword == keywords[0] ? 0 : 1), .keyword(keyword))
     }
     let range = Int64(setting.range.lowerBound)...Int64(setting.range.upperBound)

@@ -66,11 +66,14 @@ package final class NodeProcess {
     let budget = ByteBudget(limit: max(128 << 20, 8 * settings.limits.requestBodyBytes))
     let spareConnections = min(capacity.connections / 4, 128)
     let waitsMax = capacity.connections - spareConnections
+    let origins = OriginPolicy(
+      allowlist: settings.apiOrigins,
+      advertised: [settings.apiAdvertise.host, settings.transportAdvertise.host])
     node.fleet.makeAPI = { [sockets, unowned node] service in
       service.shared.hasRoomToWait = { [unowned node] in
         node.swarms.reduce(0) { $0 + $1.waits.count(.question) } < waitsMax
       }
-      return AgentAPI(service, origins: settings.apiOrigins, sockets: sockets, budget: budget)
+      return AgentAPI(service, origins: origins, sockets: sockets, budget: budget)
     }
     let server = try NodeStart.serverConfiguration(
       configuration, apiConnections: capacity.connections)

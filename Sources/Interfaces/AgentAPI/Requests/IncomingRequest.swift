@@ -85,8 +85,10 @@ final class IncomingRequest {
   }
 
   /// Parses the bearer token (RFC 6750 section 2.1).
-  func token() throws(APIProblem) -> [UInt8] {
-    guard let value = request.headers["Authorization"] else {
+  func token() throws(APIProblem) -> [UInt8] { try Self.token(in: request.headers) }
+
+  static func token(in headers: HTTPHeaders) throws(APIProblem) -> [UInt8] {
+    guard let value = headers["Authorization"] else {
       throw APIProblem(
         .unauthenticated,
         "send an Authorization: Bearer header with the API key from registration",
@@ -100,7 +102,7 @@ final class IncomingRequest {
     let isBearer = bytes.prefix(7).elementsEqual("bearer ".utf8) {
       ($0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0) == $1
     }
-    guard isBearer, !request.headers.isRepeated("Authorization"),
+    guard isBearer, !headers.isRepeated("Authorization"),
       !token.isEmpty, AccessControl.isWithinSizeLimit(token),
       token.allSatisfy({ $0 > 0x20 && $0 < 0x7F })
     else {

@@ -11,11 +11,15 @@ package import ServiceKit
 /// | the node's own | served | served |
 /// | any other | responses are not readable | 403 |
 ///
-/// An origin is the node's own if it matches `Host`, and that is an IP address or a loopback name.
-/// Any other name could match through DNS rebinding.
+/// An origin is the node's own if it matches `Host`, and that is an IP address, a loopback name, an
+/// advertised name or the name of an allowed origin. Any other name is *foreign*: a web page could
+/// have pointed it at the node (DNS rebinding).
 package struct OriginPolicy {
   /// The allowed origins, as browsers serialize them: `https://app.example`.
   private let allowlist: [String]
+  /// The advertised names and those of the allowed origins, in lower case.
+  private let names: [[UInt8]]
+  private static let loopbackName = Array("localhost".utf8)
 
   private static let exposedHeaders = HTTPField(
     "Access-Control-Expose-Headers",
@@ -29,8 +33,11 @@ package struct OriginPolicy {
     HTTPField("Access-Control-Max-Age", "7200"),
   ]
 
-  package init(allowlist: [String]) {
+  /// `advertised` has the node's own host names.
+  package init(allowlist: [String] = [], advertised: [String] = []) {
     self.allowlist = allowlist
+    let listed = allowlist.compactMap { $0.split(separator: "/").last.map(String.init) }
+    names = (advertised + listed).map { Array(Self.name(in: Array($0.lowercased().utf8)[...])) }
   }
 
   // MARK: CORS
@@ -71,19 +78,36 @@ package struct OriginPolicy {
   }
 
   private func isSameOrigin(_ origin: String, _ headers: HTTPHeaders) -> Bool {
-    guard let host = headers["Host"]?.lowercased(), !headers.isRepeated("Host"),
-      !headers.isRepeated("Origin"), OriginPolicy.isRebindingSafe(host)
+    guard let host = headers["Host"]?.lowercased(), !headers.isRepeated("Origin"),
+      !hasForeignHost(headers)
     else { return false }
     return ["http://", "https://"].contains { origin.lowercased() == $0 + host }
   }
 
-  /// Whether a host, with or without a port, is an IP address or a loopback name.
-  private static func isRebindingSafe(_ host: String) -> Bool {
-    if host.hasPrefix("[") { return true }
-    let labels = host.prefix { $0 != ":" }.split(separator: ".")
-    guard let last = labels.last else { return false }
+  // MARK: DNS rebinding
+
+  /// Whether `Host` is a foreign name. A request without it is not from a browser. It runs for
+  /// every request to an open node, and does not allocate.
+  package func hasForeignHost(_ headers: HTTPHeaders) -> Bool {
+    guard let host = headers.bytes(of: "Host") else { return false }
+    if headers.isRepeated("Host") { return true }
+    if host.first == UInt8(ascii: "[") { return false }
+    let name = Self.name(in: host)
+    let lastLabel = name.lastIndex(of: UInt8(ascii: ".")).map { name[($0 + 1)...] } ?? name
     // A host whose last label is a number is an address (URL standard, "ends in a number").
-    return last == "localhost" || last.utf8.allSatisfy { (48...57).contains($0) }
+    let isAddress = !lastLabel.isEmpty && lastLabel.allSatisfy(\.isASCIIDigit)
+    if isAddress || Self.matches(lastLabel, Self.loopbackName) { return false }
+    return !names.contains { Self.matches(name, $0) }
+  }
+
+  /// Returns a host without its port and the root's dot.
+  private static func name(in host: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    let name = host.prefix { $0 != UInt8(ascii: ":") }
+    return name.last == UInt8(ascii: ".") ? name.dropLast() : name
+  }
+
+  private static func matches(_ text: ArraySlice<UInt8>, _ lowercase: [UInt8]) -> Bool {
+    text.elementsEqual(lowercase) { ($0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0) == $1 }
   }
 }
 

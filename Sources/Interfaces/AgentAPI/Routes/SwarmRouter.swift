@@ -1,7 +1,6 @@
 internal import SwarmBackend
 internal import ControlService
 internal import Primitives
-internal import Crypto
 package import HTTPServer
 package import ControlCore
 package import ServiceKit
@@ -34,6 +33,9 @@ package struct SwarmRouter {
 
   /// Handles a request from the HTTP server.
   package func handle(_ request: HTTPRequest, _ responder: HTTPResponder) {
+    if let problem = main.refusal(ofRemoteClient: request) {
+      return main.reject(request, problem, main.makeResponder(request, responder))
+    }
     let path = request.segments
     guard path.count > 2, path[1] == "swarms", path[0] == "v1", path[2] != "main",
       request.method != .options
@@ -44,7 +46,7 @@ package struct SwarmRouter {
       let isManagement = scope == .management || scope == .lifecycle
       // Operator tokens differ between nodes, and a swarm must be manageable when its hosts are
       // down.
-      let isOperator = (isManagement || route === Route.metrics) && isOperator(request, route)
+      let isOperator = (isManagement || route === Route.metrics) && main.isFromOperator(request)
       let isLocal = isManagement && (isOperator || scope == .lifecycle)
       guard !isLocal, let api = try swarms.api(of: path[2]) else {
         return relay(request, route, responder, isLocal: isLocal, isOperator: isOperator)
@@ -57,16 +59,6 @@ package struct SwarmRouter {
     } catch {
       main.reject(request, error, main.makeResponder(request, responder))
     }
-  }
-
-  private func isOperator(_ request: HTTPRequest, _ route: Route) -> Bool {
-    let incoming = IncomingRequest(request: request, segments: [], route: route, start: .origin) {
-      false
-    }
-    // The API that serves the request reports a malformed token.
-    return (try? incoming.token()).map {
-      main.service.access.isOperator(Blake2b.hash($0, .bearerToken))
-    } ?? false
   }
 
   private func relay(
@@ -89,7 +81,8 @@ package struct SwarmRouter {
         || request.headers["Upgrade"]?.lowercased() == "websocket":
         reject(swarms.misdirection(for: swarm))
       case .success(let swarm):
-        let policy = main.service.entryPolicy
+        var policy = main.service.entryPolicy
+        policy.hasForeignHost = main.origins.hasForeignHost(request.headers)
         if route.endpoint.isWrite, let node = policy.readOnlyNode {
           let hosts = main.service.backend.controlPlane.members.filter {
             swarm.activeHosts.contains($0.node)

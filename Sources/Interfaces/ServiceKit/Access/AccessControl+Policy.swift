@@ -9,6 +9,12 @@ extension AccessControl {
     forcedSettings.contains(setting) || backend.settings.isOn(setting)
   }
 
+  /// Whether a client without a token can register or read.
+  package var isOpen: Bool { !isOn(.registration) || !isOn(.reads) }
+
+  /// Whether the node is open on a network address, and its operator has not chosen that.
+  package var servesOnlyLoopback: Bool { exposure == .network && isOpen }
+
   /// Returns the error for previously accepted credentials that are no longer valid, or `nil`.
   /// Streams use it to revalidate.
   package func refusal(of credentials: Credentials) -> APIProblem? {

@@ -9,6 +9,7 @@ package final class AccessControl {
   unowned let backend: any AccessBackend
   /// The access settings that are on at this node, regardless of the cluster's.
   package var forcedSettings: Set<ControlSetting> = []
+  package var exposure = Exposure.loopback
   /// The cache of verified session tokens.
   var sessions = SessionCache()
   var sessionChecks: UInt64 = 0

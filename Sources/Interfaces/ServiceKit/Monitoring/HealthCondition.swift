@@ -14,6 +14,7 @@ package enum HealthCondition: String, CaseIterable, Sendable {
   case repairing
   case restoring
   case upgrading
+  case loopbackOnly = "loopback-only"
   case noQuorum = "no-quorum"
   case noLeader = "no-leader"
   case alone
@@ -127,6 +128,13 @@ package enum HealthCondition: String, CaseIterable, Sendable {
       "the node rejects writes until the protocol version has risen",
       "wait a few seconds; if it persists, start a quorum of the voters and of the validators",
       .notReady, retryAfter: 1...10),
+    .loopbackOnly: Row(
+      "this node needs no token to register or read, so it serves only loopback clients",
+      """
+      to let other hosts in, run 'swarmoracle operator rotate-token --access closed', which \
+      requires tokens, or '--access open', which admits anyone; without an operator key, add \
+      "insecure": true to node.json and restart the node
+      """, .unsafe),
     .noQuorum: Row(
       "too few Raft voters are reachable", "start the nodes that are down, or fix the network",
       .readyWithoutQuorum, debounce: 5),

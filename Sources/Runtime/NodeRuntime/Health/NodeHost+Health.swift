@@ -69,6 +69,7 @@ extension NodeHost {
     var findings: [Finding] = []
     if let fatal { findings.append((.stopping, fatal)) }
     if isRemoved { findings.append((.removed, nil)) }
+    if servesOnlyLoopback { findings.append((.loopbackOnly, nil)) }
     if isDiskFull {
       findings.append((.diskFull, nil))
     } else if let reason = healthMonitor.lowDisk {
@@ -104,6 +105,12 @@ extension NodeHost {
     if let reason = certificate?.warning { findings.append((.certificateExpiring, reason)) }
     if let reason = healthMonitor.adminFault { findings.append((.noAdminSocket, reason)) }
     return findings
+  }
+
+  /// Until the node has caught up, it may lack the settings or the policy that close it.
+  private var servesOnlyLoopback: Bool {
+    guard let api = fleet.main.api, fleet.main.catchUp.isCaughtUp else { return false }
+    return api.service.access.servesOnlyLoopback
   }
 
   // MARK: The cluster

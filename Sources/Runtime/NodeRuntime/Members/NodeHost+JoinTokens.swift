@@ -93,7 +93,7 @@ extension NodeHost {
     let joinToken = JoinToken(
       genesis: configuration.genesis, address: configuration.settings.transportAdvertise,
       guestSeed: seed, expiresMilliseconds: expiry, checkpoint: checkpoint,
-      signedWith: configuration.nodeKey.signingKey)
+      isInsecure: trust.exposure == .insecure, signedWith: configuration.nodeKey.signingKey)
     guests[NodeID(key: joinToken.guestKey.publicKey)] =
       existing ?? Guest(expiresMilliseconds: expiry, role: request.role, node: nil)
     let storeFailure = "the join token could not be stored: the node is overloaded or stopping"

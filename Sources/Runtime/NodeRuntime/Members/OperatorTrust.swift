@@ -27,13 +27,21 @@ final class OperatorTrust {
   }
 
   /// The restrictions that hold whatever the replicated settings are.
-  var forcedSettings: Set<ControlSetting> {
+  private var forcedSettings: Set<ControlSetting> {
     var access = node.configuration.settings.access
     if let policy, policy.isClosed { access = .closed }
     var settings: Set<ControlSetting> = []
     if access.closesRegistration { settings.insert(.registration) }
     if access.closesReads { settings.insert(.reads) }
     return settings
+  }
+
+  var exposure: Exposure { Exposure(node.configuration.settings, under: policy) }
+
+  /// Applies the node's own restrictions to a swarm's access control.
+  func configure(_ access: AccessControl) {
+    access.forcedSettings = forcedSettings
+    access.exposure = exposure
   }
 
   /// Reads the pin again, after `node trust`.
@@ -57,7 +65,7 @@ final class OperatorTrust {
       LogField("operation", "accessPolicy"),
       LogField("body", "serial \(offered.serial), \(offered.isClosed ? "closed" : "open")"),
     ])
-    for swarm in node.fleet.hosted { swarm.api?.service.access.forcedSettings = forcedSettings }
+    for api in node.fleet.hosted.compactMap(\.api) { configure(api.service.access) }
     store(offered)
   }
 
@@ -87,6 +95,16 @@ final class OperatorTrust {
       case .failure(let error):
         node.logger.log(.warning, "cannot save the access policy", ["reason": "\(error)"])
       }
+    }
+  }
+}
+
+extension Exposure {
+  fileprivate init(_ settings: NodeSettings, under policy: AccessPolicy?) {
+    if settings.needsProtection(under: policy) {
+      self = .network
+    } else {
+      self = settings.isInsecure || !settings.apiListen.isLoopback ? .insecure : .loopback
     }
   }
 }

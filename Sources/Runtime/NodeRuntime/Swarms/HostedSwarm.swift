@@ -75,7 +75,7 @@ final class HostedSwarm {
       return api
     }
     let service = NodeStart.makeService(of: swarm, node.configuration.settings, logger)
-    service.access.forcedSettings = node.trust.forcedSettings
+    node.trust.configure(service.access)
     service.shared.directory = node.fleet
     service.shared.restoredHeight =
       (tenant?.configuration ?? node.configuration).genesis.chainBase?.height

@@ -204,7 +204,7 @@ final class RequestForwarder {
       request,
       Responder(
         park: { true }, respond: response.respond, stream: response.stream,
-        isDisconnected: { !response.isOpen }))
+        isDisconnected: { !response.isOpen }), isForwarded: true)
   }
 
   private func arm(_ timer: TimerToken, after delay: TimeSpan) {
