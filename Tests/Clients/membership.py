@@ -214,7 +214,7 @@ class Membership(ClusterCase):
         old = file.read_text().strip()
         file.unlink()
         self.tool("cluster stop 4")
-        self.assertIn("node-4 accepts the old token", self.tool("operator rotate-token --access closed"))
+        self.assertIn("node-4 is unreachable", self.tool("operator rotate-token --access closed"))
         self.tool("cluster start 4")
         self.join("new", "fifth")
         self.tool("member role node-5 voter validator --timeout 2m")

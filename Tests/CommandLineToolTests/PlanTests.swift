@@ -29,7 +29,7 @@ import Testing
   @Test func `creates loadable node directories of one cluster`() throws {
     let hosts = ["192.0.2.1", "192.0.2.2:4100", "192.0.2.3", "192.0.2.4"]
     let (status, output, errors) = plan(hosts[0], hosts[1], hosts[2], hosts[3], "--api-port", "80")
-    #expect(status == 0 && errors.contains("plan with --secure"), "\(errors)")
+    #expect(status == 0 && errors.isEmpty, "\(errors)")
     let members = try members(4)
     #expect(Set(members.map(\.cluster)).count == 1 && Set(members.map(\.node)).count == 4)
     #expect(Set(members.map(\.operatorTokenDigest)).count == 1)
@@ -38,13 +38,13 @@ import Testing
     #expect(members[0].genesis.voters.count == 4 && members[0].genesis.validators.count == 4)
     let second = members[1].settings
     #expect(second.transportListen.map(\.description) == ["192.0.2.2:4100"])
-    #expect(second.apiURL == "http://192.0.2.2:80")
+    #expect(second.apiURL == "https://192.0.2.2:80")
     #expect(second.transportSeeds.map(\.description).contains("192.0.2.1:4001"))
     #expect(
       members[1].genesis.voter(members[1].node)?.transport == second.transportAdvertise.numeric)
     for member in members {
       #expect(try Files.status(of: member.directory).mode == 0o700)
-      for secret in ["node.key", "operator.token"] {
+      for secret in ["node.key", "api.key"] {
         #expect(try Files.status(of: "\(member.directory)/\(secret)").mode == 0o600)
       }
     }
@@ -62,7 +62,7 @@ import Testing
     #expect(settings.transportListen.map(\.description) == ["[::]:4001"])
     #expect(settings.transportAdvertise.description == "[2001:db8::2]:4001")
     #expect(settings.apiListen.description == "[::]:8001")
-    #expect(settings.apiURL == "http://[2001:db8::2]:8001")
+    #expect(settings.apiURL == "https://[2001:db8::2]:8001")
   }
 
   @Test func `lets initial members be discovered by host name`() throws {
@@ -71,7 +71,7 @@ import Testing
     #expect(members[0].genesis.voters.allSatisfy { $0.isDiscoveredBySeed })
     let seeds = members[0].settings.transportSeeds.map(\.description)
     #expect(seeds == ["swarm-0.peers:4001", "swarm-1.peers:5000"])
-    #expect(try ClusterFile(in: planDirectory).nodes[1].api == "http://swarm-1.peers:8001")
+    #expect(try ClusterFile(in: planDirectory).nodes[1].api == "https://swarm-1.peers:8001")
     let started = Mutex<[String]>([])
     let starter = Tool.standard { node in
       let settings = node.settings
@@ -88,11 +88,11 @@ import Testing
     #expect(early.isEmpty)
     #expect(starter.run(start + ["--advertise", "10.0.0.7"], console: refusal.console()) == 0)
     let addresses = started.withLock { $0 }
-    #expect(addresses == ["10.0.0.7:5000", "http://swarm-1.peers:8001"])
+    #expect(addresses == ["10.0.0.7:5000", "https://swarm-1.peers:8001"])
   }
 
   @Test func `packs node directories that tar extracts unchanged`() throws {
-    let (status, output, _) = plan("192.0.2.1", "192.0.2.2", "--archives")
+    let (status, output, _) = plan("192.0.2.1", "192.0.2.2", "--archives", "--insecure")
     #expect(status == 0 && output.contains("swarmoracle@node-2' <\(planDirectory)/node-2.tar"))
     #expect(try Files.status(of: "\(planDirectory)/node-1.tar").mode == 0o600)
     #expect(!Files.exists("\(planDirectory)/node-1"))
@@ -165,7 +165,7 @@ import Testing
     let hosts = (1...count).map { "192.0.2.\($0)" }
     let transcript = Transcript()
     let status = tool.run(
-      ["cluster", "plan", "--secure", "--dir", planDirectory] + hosts, console: transcript.console()
+      ["cluster", "plan", "--dir", planDirectory] + hosts, console: transcript.console()
     )
     #expect(status == 0)
     #expect(message.isEmpty ? transcript.errors.isEmpty : transcript.errors.contains(message))

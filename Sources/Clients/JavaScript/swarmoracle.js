@@ -1338,7 +1338,9 @@ function ownNodes() {
 }
 
 function nodeURL(name) {
-  const url = (name.includes("://") ? name : `http://${name}`).replace(/\/+$/, "");
+  // No token may cross a network unencrypted because a scheme was omitted.
+  const scheme = /^(localhost|127\.[0-9.]+|\[::1\])([:/]|$)/i.test(name) ? "http" : "https";
+  const url = (name.includes("://") ? name : `${scheme}://${name}`).replace(/\/+$/, "");
   if (/^https?:\/\/[^/]/.test(url)) return url;
   throw new TypeError(`"${name}" is not a valid node URL, such as http://127.0.0.1:8001`);
 }

@@ -1,10 +1,18 @@
 /// The addresses of nodes, swarms and resources.
 extension APIClient {
-  /// Normalizes a user-supplied endpoint to a base URL.
+  /// Normalizes a user-supplied endpoint to a base URL. Without a scheme, only a loopback address
+  /// gets plain HTTP, so that no token crosses a network unencrypted by omission.
   package static func address(_ endpoint: String) -> String {
     var text = endpoint
     while text.hasSuffix("/") { text.removeLast() }
-    return text.contains("://") ? text : "http://\(text)"
+    if text.contains("://") { return text }
+    return "\(isLoopback(text) ? "http" : "https")://\(text)"
+  }
+
+  private static func isLoopback(_ endpoint: String) -> Bool {
+    let host = endpoint.prefix { $0 != ":" && $0 != "/" }.lowercased()
+    let isIPv4Loopback = host.hasPrefix("127.") && host.allSatisfy { $0.isNumber || $0 == "." }
+    return isIPv4Loopback || host == "localhost" || endpoint.hasPrefix("[::1]")
   }
 
   /// Returns the address of a swarm at a node, which serves as an endpoint.

@@ -95,7 +95,8 @@ package struct Tool: Sendable {
       return "if the node serves TLS, begin its address with https://"
     }
     if (error as? HTTPClientError)?.reason == .tls, lacks("ca-file") {
-      return "for nodes with a private CA, pass --ca-file FILE or set SSL_CERT_FILE"
+      return "for nodes with a private CA, pass --ca-file FILE or set SSL_CERT_FILE; for nodes "
+        + "without TLS, begin the address with http://"
     }
     return nil
   }

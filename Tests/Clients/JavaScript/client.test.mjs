@@ -160,6 +160,19 @@ test("misspelt options and missing names are refused here", async (t) => {
   assert.throws(() => new SwarmOracle("ftp://host"), /such as http/);
 });
 
+test("an address without a scheme gets plain HTTP only on loopback", async (t) => {
+  const requested = [];
+  t.mock.method(globalThis, "fetch", (url) => {
+    requested.push(String(url));
+    return Promise.resolve(Response.json({ status: "alive" }));
+  });
+  const plain = ["127.0.0.1:1", "localhost:1", "[::1]:1"];
+  const secure = ["192.0.2.1:1", "127.example", "localhost.example"];
+  for (const name of [...plain, ...secure]) await client(t, { url: name }).node.health();
+  const expected = [...plain.map((name) => `http://${name}`), ...secure.map((name) => `https://${name}`)];
+  assert.deepEqual(requested, expected.map((url) => `${url}/health`));
+});
+
 test("closing and signals end calls", async (t) => {
   const busy = problem("overloaded", 503, { "Retry-After": "20" });
   const node = await fakeNode(t, busy);

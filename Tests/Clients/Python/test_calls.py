@@ -249,6 +249,12 @@ class CallTests(unittest.TestCase):
         with self.assertRaisesRegex(AttributeError, "has no field 'txt'; its fields are .*text"):
             question.txt
 
+    def test_an_address_without_a_scheme_gets_plain_http_only_on_loopback(self):
+        plain, secure = ["127.0.0.1:1", "localhost:1", "[::1]:1"], ["192.0.2.1:1", "127.example", "localhost.example"]
+        with SwarmOracle(plain + secure) as swarm:
+            expected = [f"http://{name}" for name in plain] + [f"https://{name}" for name in secure]
+            self.assertEqual(swarm._nodes.urls, expected)
+
     def test_what_names_nothing_is_refused_here(self):
         with self.assertRaisesRegex(ValueError, "set SWARMORACLE_API"):
             SwarmOracle([])

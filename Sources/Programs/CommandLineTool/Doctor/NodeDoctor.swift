@@ -81,7 +81,9 @@ struct NodeDoctor {
     }
     if let certificate { results.append(certificate) }
     results.append(versions)
-    if case .success(let loaded) = configuration { results += [access(loaded), backups(loaded)] }
+    if case .success(let loaded) = configuration {
+      results += [access(loaded), network(loaded), backups(loaded)]
+    }
     results += swarms
     if storedData { results.append(dataCheck) }
     return results

@@ -198,11 +198,11 @@ enum EncryptionCommands {
       sequence(first: path) { $0 == "/" || $0.hasSuffix("/..") ? nil : Files.parent(of: $0) }
         .contains { $0 == directory || Files.areSame($0, directory) }
     }
-    guard !isInside(node.data) else {
-      throw UsageError("the master key must not be in the data directory")
-    }
-    if isInside(node.directory) {
-      console.error("warning: every copy of the node's directory will have the master key")
+    guard !isInside(node.data), !isInside(node.directory) else {
+      let outside = "\(Files.parent(of: node.directory))/master-keys/\(node.settings.name).key"
+      throw UsageError(
+        "the master key must not be in the node or data directory, where every copy of the data "
+          + "would have it; pass --master-key \(ShellText.quoted(outside))")
     }
     let isNew = !Files.exists(path)
     let master = try MasterKey.loadOrGenerate(path)

@@ -34,6 +34,8 @@ struct Invitation {
   let apiPort: UInt16
   var access = NodeAccess.open
   var isEncrypted = false
+  /// Whether the operator chose an insecure cluster.
+  var isInsecure = false
   var isEdge = false
   /// Whether the members make scheduled backups.
   var hasBackups = false
@@ -67,7 +69,10 @@ struct Invitation {
         "tlsNames": .string($0.tlsNames.joined(separator: " ")),
       ]
     }
-    return fields.merging(["backups": hasBackups ? .bool(true) : nil, "group": groupFields])
+    return fields.merging([
+      "backups": hasBackups ? .bool(true) : nil, "insecure": isInsecure ? .bool(true) : nil,
+      "group": groupFields,
+    ])
   }
 
   /// Adds the files by which a node trusts the operator and finds the members.
@@ -108,6 +113,7 @@ extension Invitation {
     try Self.check(name: name, source: path)
     access = try fields.optionalObject("access").map(NodeAccess.init) ?? .closed
     isEncrypted = try fields.optionalFlag("encrypted") ?? false
+    isInsecure = try fields.optionalFlag("insecure") ?? false
     isEdge = try fields.optionalFlag("edge") ?? false
     hasBackups = try fields.optionalFlag("backups") ?? false
     var contents = try fields.object("files")

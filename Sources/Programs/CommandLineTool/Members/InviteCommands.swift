@@ -22,6 +22,7 @@ struct InviteCommands {
       .value("tls-name", "HOST", "additional name for its certificate; may be repeated"),
       .value("certificate", "FILE", "its certificate, if the cluster has no private CA"),
       .value("private-key", "FILE", "private key of that certificate"),
+      .flag("insecure", "let it serve the network without TLS, in a cluster that has none"),
       .flag("wait", "show progress until the node has joined and taken its roles"),
     ]
 
@@ -139,7 +140,7 @@ struct InviteCommands {
         return try session.follow(earlier, result: result)
       }
       let changesTerms = [
-        "name", "api-port", "expires", "behind-nat", "tls-name", "certificate", "role",
+        "name", "api-port", "expires", "behind-nat", "tls-name", "certificate", "role", "insecure",
       ].contains(where: arguments.has)
       if writtenID == earlier.id, written?.token.address.host == address.host, !changesTerms {
         return try report(earlier)

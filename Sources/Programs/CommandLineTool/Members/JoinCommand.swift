@@ -22,6 +22,8 @@ struct JoinCommand {
         Creates the node's directory with its address, certificate, access policy and
         encryption, starts it, and shows progress until it has its roles. An initial member
         first asks the others whether the cluster has run, and founds it only if all say no.
+        On a network address the node uses TLS, tokens and encryption, unless the cluster is
+        insecure. If FILE has no certificate, it gets one from a new CA: see its ca.crt.
         Run as root with the package installed and without --dir, it enables the systemd
         service. Otherwise the node runs in the background and logs to node.log. The node
         keeps trying until the invitation expires; the command gives up after 30 s without
@@ -33,6 +35,7 @@ struct JoinCommand {
         .value("advertise", "HOST", "this host's address for peers (default: as invited)"),
         StartOptions.seedsOption,
         .value("master-key", "FILE", "encrypt with this key; generated if missing"),
+        .flag("insecure", "add no TLS, tokens or encryption that FILE does not have"),
         .value("settings", "FILE", "merge this JSON object into node.json; null removes a key"),
         .value(
           "founded", "ANSWER", choices: ["yes", "no"],

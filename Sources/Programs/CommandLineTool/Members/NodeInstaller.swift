@@ -58,6 +58,7 @@ struct NodeInstaller {
     }
     let stored = try NodeSettings(contentsOf: path(NodeSettings.fileName))
     var base = stored
+    if arguments.has("insecure") { base.isInsecure = true }
     if let recorded = base.masterKeyFile, !exists(recorded), let key = try namedMasterKey {
       base.masterKeyFile = key
     }
@@ -123,6 +124,7 @@ struct NodeInstaller {
 
   private func unpack(_ archive: PlannedArchive) throws {
     var base = try archive.settings()
+    if arguments.has("insecure") { base.isInsecure = true }
     if base.masterKeyFile != nil, let key = try namedMasterKey { base.masterKeyFile = key }
     options.apply(to: &base)
     let settings = try patch?.applied(to: base) ?? base
@@ -151,10 +153,13 @@ struct NodeInstaller {
   }
 
   private func create(
-    _ defaults: NodeSettings, _ token: JoinToken, files contents: ClusterBootstrap.ExtraFiles
+    _ defaults: NodeSettings, _ token: JoinToken, files given: ClusterBootstrap.ExtraFiles
   ) throws {
     var base = defaults
     options.apply(to: &base)
+    if arguments.has("insecure") { base.isInsecure = true }
+    let ownCertificate = try protect(&base)
+    let contents = given + ownCertificate
     let settings = try patch?.applied(to: base) ?? base
     try checkPorts(of: settings)
     try Files.makeDirectory(directory, mode: 0o700)
@@ -165,13 +170,33 @@ struct NodeInstaller {
         try EncryptionCommands.masterKey(
           Files.resolve($0, in: directory), for: NodeEncryption(directory, settings), console)
       }
-      _ = try NodeKey.create(at: "\(staging)/\(settings.keyFile)", under: master)
+      let key = try NodeKey.create(at: "\(staging)/\(settings.keyFile)", under: master)
+      // The operator of such a node may have no token with which to ask it.
+      if !token.isInvitation { console.error("the node's ID is \(key.node.key.hexadecimal)") }
       for (name, bytes) in contents { try Files.create("\(staging)/\(name)", bytes, mode: 0o600) }
       try writeUndo(for: base, in: staging)
       try NodeConfiguration.write(
         settings, genesis: token.genesis, operatorToken: token.isInvitation ? nil : .generate(),
         joinToken: token, under: master, in: staging)
     }
+    guard !ownCertificate.isEmpty else { return }
+    console.error("the node has its own CA: give clients \(path(APICredentials.authorityFileName))")
+  }
+
+  /// Adds the protections that a node on a network address lacks, and returns the files of a
+  /// certificate if it needs one. The key of that CA is discarded, since no node may hold it.
+  private func protect(_ base: inout NodeSettings) throws -> ClusterBootstrap.ExtraFiles {
+    let settings = try patch?.applied(to: base) ?? base
+    guard settings.needsProtection(under: nil) else { return [] }
+    base.access = .closed
+    if settings.masterKeyFile == nil { base.masterKeyFile = defaultMasterKey(of: settings) }
+    guard settings.apiTLS == nil else { return [] }
+    base.apiTLS = PrivateAuthority.tlsFiles
+    return try PrivateAuthority().files(for: [settings.apiAdvertise.host])
+  }
+
+  private func defaultMasterKey(of settings: NodeSettings) -> String {
+    "\(Files.parent(of: directory))/master-keys/\(settings.name).key"
   }
 
   private func checkPorts(of settings: NodeSettings) throws {
@@ -204,13 +229,14 @@ struct NodeInstaller {
     }
     settings.transportSeeds = Array(invitation.peers.prefix(SeedAddress.countMax / 2))
     settings.access = invitation.access
+    settings.isInsecure = invitation.isInsecure
     settings.isEdge = invitation.isEdge
     // An edge node hosts no swarm and no memories, so its backups would add nothing.
     settings.backup = invitation.hasBackups && !invitation.isEdge ? .standard : nil
     settings.apiTLS = invitation.hasCertificate ? PrivateAuthority.tlsFiles : nil
     settings.operatorTokenFile = OperatorToken.hashFileName
     if invitation.isEncrypted, settings.masterKeyFile == nil {
-      settings.masterKeyFile = "\(Files.parent(of: directory))/master-keys/\(settings.name).key"
+      settings.masterKeyFile = defaultMasterKey(of: settings)
     }
     return settings
   }
@@ -221,6 +247,7 @@ struct NodeInstaller {
       in: "", ports: (4_001, 8_001), peers: addresses.compactMap(SeedAddress.init))
     // A token does not say whether the members make backups. Planned ones do, local ones do not.
     settings.backup = settings.transportAdvertise.isLoopback ? nil : .standard
+    settings.isInsecure = token.isInsecure
     return settings
   }
 

@@ -110,13 +110,14 @@ enum OperatorCommands {
       operator.token beside the key. Run the command again after an interruption.
 
       A closed policy requires tokens for registration and reads on every present and
-      future node, whatever the settings are.
+      future node, whatever the settings are. An open policy is your choice to serve
+      anyone on the network. Exits 1 if a running node does not accept the policy.
       """,
     options: ControlTarget.options + [
       OperatorSession.keyOption,
       .value(
         "access", "MODE", choices: ["closed", "open"],
-        "the policy (default: closed if the cluster is closed now)"),
+        "the policy (default: unchanged)"),
     ],
     examples: [.init("operator rotate-token --dir plan", "replaces plan/operator.token")]
   ) { arguments, console in
@@ -146,13 +147,10 @@ enum OperatorCommands {
     let client = APICredentials(token: token.text, authorityFile: target.credentials.authorityFile)
       .client(target.endpoints, retryPolicy: .faultTolerant)
     client.preferredIndex = anonymous.preferredIndex
-    let (reply, outdated) = try waitForPolicy(client)
-    for name in outdated {
+    let (reply, down) = try waitForPolicy(client, of: key, tokenFile: file)
+    for name in down {
       console.error(
-        ScreenText.sanitized(
-          "warning: \(name) accepts the old token until it has caught up; if it is "
-            + "running, see node trust"
-        ))
+        ScreenText.sanitized("\(name) is unreachable, and gets the new token when it catches up"))
     }
     console.write(
       arguments, reply.merging(["tokenFile": .string(file)]),
@@ -162,14 +160,24 @@ enum OperatorCommands {
     return ExitStatus.success
   }
 
-  /// Waits briefly until all members enforce the access policy. Returns it, with the names of those
-  /// that are not known to.
-  private static func waitForPolicy(_ client: APIClient) throws -> (JSONValue, outdated: [String]) {
-    var backoff = Backoff(milliseconds: 3_000, delayMin: 100)
+  /// Waits until all reachable members enforce the access policy. Returns it, with the names of the
+  /// others.
+  private static func waitForPolicy(_ client: APIClient, of key: OperatorKey, tokenFile: String)
+    throws -> (JSONValue, down: [String])
+  {
+    var backoff = Backoff(milliseconds: 20_000, delayMin: 100)
     while true {
       let reply = try client.read("/v1/access-policy")
-      let outdated: [String]? = try reply.field(ifPresent: "outdated")
-      if outdated == [] || !backoff.wait() { return (reply.json, outdated ?? []) }
+      let outdated: [String] = try reply.field(ifPresent: "outdated") ?? []
+      let running = try client.members().filter { $0.isReachable && outdated.contains($0.name) }
+      if running.isEmpty { return (reply.json, outdated) }
+      guard backoff.wait() else {
+        throw WorkFailure(
+          "\(tokenFile) has the new token, but the old one still works at "
+            + "\(running.map(\.name).joined(separator: ", ")); on each such host, run "
+            + "'\(ThisProgram.name) node trust \(OperatorKey.text(of: key.signingKey.publicKey)) "
+            + "--replace --dir DIR'")
+      }
     }
   }
 
@@ -179,15 +187,19 @@ enum OperatorCommands {
     let requested = arguments.value("access").map { $0 == "closed" }
     do {
       let serial: Int64 = try target.client().read("/v1/access-policy").field("serial")
-      let isClosed = try SettingsView(from: target.client().read("/v1/settings")).isClosed
+      let settings = try SettingsView(from: target.client().read("/v1/settings"))
       // A node must not use up the serials, or talk a secure plan into an open policy.
       let isSecurePlan =
         target.directory.map { Files.exists("\($0)/\(OperatorToken.hashFileName)") } ?? false
-      return (
-        min(UInt64(clamping: serial), 2 * SystemClock.wallMilliseconds),
-        requested ?? (isClosed || isSecurePlan)
-      )
-    } catch let refusal as APIRefusal where refusal.status == 401 {
+      let isClosed = requested ?? (settings.isClosed || isSecurePlan)
+      let isOpenByDefault = requested == nil && !isClosed && serial == 0 && !settings.isInsecure
+      if isOpenByDefault, try settings.needsProtection || target.client().members().areOnNetwork {
+        throw UsageError(
+          "the cluster is open on a network address: pass --access closed to require tokens, or "
+            + "--access open to admit anyone")
+      }
+      return (min(UInt64(clamping: serial), 2 * SystemClock.wallMilliseconds), isClosed)
+    } catch let refusal as APIRefusal where refusal.status == 401 || refusal.status == 403 {
       guard let requested else {
         throw UsageError(
           "the current token is lost or was replaced: pass --access closed or --access open")

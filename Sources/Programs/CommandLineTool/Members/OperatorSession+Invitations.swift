@@ -9,6 +9,15 @@ extension OperatorSession {
   /// The members that are not removed.
   var currentMembers: [MemberView] { members.filter { !$0.isRemoved } }
 
+  private var usesTLS: Bool { members.contains { $0.apiAddress.hasPrefix("https://") } }
+
+  /// Whether the operator chooses an insecure node now, or has chosen an insecure cluster.
+  private func isInsecure() throws -> Bool {
+    guard arguments.has("insecure") else { return try settings().isInsecure }
+    guard !usesTLS else { throw UsageError("the cluster uses TLS; omit --insecure") }
+    return true
+  }
+
   /// The port of a kind that all members have, or else the default.
   func commonPort(_ kind: PortReservation.Kind) -> UInt16 {
     let addresses = currentMembers.map { kind == .udp ? $0.transportAddress : $0.apiAddress }
@@ -31,11 +40,18 @@ extension OperatorSession {
     if let authority, !hosts.isEmpty {
       return try PrivateAuthority(in: authority).files(for: hosts)
     }
-    let usesTLS = members.contains { $0.apiAddress.hasPrefix("https://") }
-    guard usesTLS, earlier.isEmpty else { return earlier }
+    let needsTLS = try usesTLS || (members.areOnNetwork && !isInsecure())
+    guard needsTLS, earlier.isEmpty else { return earlier }
     guard authority == nil else {
       throw UsageError(
         "the cluster uses TLS, so the nodes need names: pass '*.DOMAIN' as HOST, or --tls-name")
+    }
+    guard usesTLS else {
+      throw UsageError(
+        "a node on a network address needs TLS, and the cluster has no CA: run "
+          + "'\(ThisProgram.name) cluster credentials --new-ca --dir "
+          + "\(ShellText.quoted(plan.directory))' first, or pass --certificate and --private-key, "
+          + "or --insecure")
     }
     throw UsageError(
       "the cluster uses TLS, and no \(PrivateAuthority.keyFileName) is beside the operator key: "
@@ -46,6 +62,7 @@ extension OperatorSession {
   func complete(_ invitation: inout Invitation, _ plan: ChangePlan) throws {
     let settings = try settings()
     invitation.isEncrypted = plan.isEncrypted
+    invitation.isInsecure = try isInsecure()
     invitation.hasBackups = plan.hasBackups
     invitation.access = NodeAccess(
       closesRegistration: settings.nodeClosesRegistration, closesReads: settings.nodeClosesReads)
@@ -53,5 +70,17 @@ extension OperatorSession {
       operatorKey: plan.key,
       tokenHash: OperatorToken.hashFile(of: target.credentials.token(for: []) ?? ""),
       members: currentMembers.map { ($0.id, $0.transportAddress, $0.name) })
+  }
+}
+
+extension [MemberView] {
+  /// Whether a current member has an address other than loopback.
+  var areOnNetwork: Bool {
+    contains { member in
+      guard !member.isRemoved, let address = AdvertisedAddress(member.transportAddress) else {
+        return false
+      }
+      return !address.isLoopback
+    }
   }
 }

@@ -91,6 +91,10 @@ struct ClusterPlan {
   ) throws {
     var file = try bootstrap.write(in: location, with: state)
     try authority?.write(in: location)
+    if !tlsNames.isEmpty {
+      let lines = tlsNames.flatMap { "\($0)\n".utf8 }
+      try Files.create(Files.resolve(PrivateAuthority.sharedNamesFileName, in: location), lines)
+    }
     if isSecure {
       // For nodes that join with a certificate of their own.
       let token = try OperatorToken(contentsOf: file.operatorTokenFile)

@@ -11,19 +11,20 @@ enum CredentialsCommand {
     summary: "Issue a node certificate from the CA of a secure plan", usage: "HOST…",
     details: """
       Creates a directory with api.crt and api.key for one node's names and addresses,
-      plus ca.crt and operator.hash. It covers only the given HOSTs and loopback.
+      plus ca.crt and a plan's operator.hash. It covers the HOSTs, loopback and the
+      plan's --tls-name.
       To renew a certificate, copy api.crt and api.key into the node directory; the node
       reads them within 10 s, or at once after SIGHUP. An invited node needs none of this.
       With --helm, it renews the certificate in the plan's values.json instead, for the same
       names and any further HOST.
-      If the CA's key is lost, --new-ca first creates another. ca.crt then has both CAs:
+      Without the CA's key, --new-ca first creates one. ca.crt keeps any earlier CA:
       give it to the clients before you renew the nodes' certificates.
       """,
     options: [
       .value("dir", letter: "d", "DIR", "plan directory (default: ./plan)"),
       .value("to", "DIR", "output directory to create"),
       .flag("helm", "renew the certificate in the Helm chart's values; takes no --to"),
-      .flag("new-ca", "replace a lost ca.key; takes no HOST"), .output,
+      .flag("new-ca", "create a CA, or replace a lost ca.key; takes no HOST"), .output,
     ], positionalMax: .max,
     examples: [
       Subcommand.Example(
@@ -38,13 +39,17 @@ enum CredentialsCommand {
     _ = try arguments.argument(0, "the node's HOST")
     let hosts = try arguments.positional.map(PrivateAuthority.host)
     let target = try arguments.required("to")
-    let files = try PrivateAuthority(in: plan).files(for: hosts)
-    let token = try OperatorToken(contentsOf: Files.resolve(OperatorToken.fileName, in: plan))
+    var files = try PrivateAuthority(in: plan).files(for: hosts)
+    // A party that has joined with a token has a CA, but no plan.
+    let tokenFile = Files.resolve(OperatorToken.fileName, in: plan)
+    if Files.exists(tokenFile) {
+      files.append((OperatorToken.hashFileName, try OperatorToken(contentsOf: tokenFile).hashFile))
+    }
     guard !Files.exists(target) else {
       throw ConfigurationError(source: target, reason: "already exists; choose another --to")
     }
     try Files.makeDirectory(target, mode: 0o700)
-    for (name, bytes) in files + [(OperatorToken.hashFileName, token.hashFile)] {
+    for (name, bytes) in files {
       try Files.create(Files.resolve(name, in: target), bytes, mode: 0o600)
     }
     console.write(

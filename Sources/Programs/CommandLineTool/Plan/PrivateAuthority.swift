@@ -9,6 +9,8 @@ internal import ProgramKit
 struct PrivateAuthority {
   /// The name of the CA's private key in the plan's directory.
   static let keyFileName = "ca.key"
+  /// The file in the plan's directory with its `--tls-name` options, one on each line.
+  static let sharedNamesFileName = "tls-names"
   /// The names of a node's certificate and key in its directory.
   static let tlsFiles = NodeSettings.TLSFiles(certificate: "api.crt", privateKey: "api.key")
   /// The files that `files(for:)` returns.
@@ -22,6 +24,8 @@ struct PrivateAuthority {
   private let authority: CertifiedKey
   /// The certificates of the CAs that it has replaced, which clients trust as well.
   private var predecessors = ""
+  /// The names that every certificate of the plan has, such as that of a load balancer.
+  private var sharedNames: [String] = []
 
   /// Generates a CA.
   init() throws {
@@ -36,14 +40,18 @@ struct PrivateAuthority {
     guard Files.exists(key) else {
       throw ConfigurationError(
         source: key,
-        reason: "no such file; cluster plan --secure creates a CA only without --certificate, and "
-          + "cluster credentials --new-ca replaces a lost one")
+        reason:
+          "no such file; create a CA with '\(ThisProgram.name) cluster credentials --new-ca --dir "
+          + "\(ShellText.quoted(directory))'")
     }
     let bundle = try Files.readText(Files.resolve(APICredentials.authorityFileName, in: directory))
     let text = String(decoding: bundle, as: UTF8.self)
     let end = text.firstRange(of: Self.certificateEnd)?.upperBound ?? text.endIndex
     authority = CertifiedKey(certificate: text[..<end] + "\n", privateKey: try SecretFile.read(key))
     predecessors = String(text[end...].drop(while: \.isWhitespace))
+    let names = Files.contents(of: Files.resolve(Self.sharedNamesFileName, in: directory)) ?? []
+    sharedNames = String(decoding: names, as: UTF8.self).split(whereSeparator: \.isWhitespace)
+      .map(String.init)
   }
 
   /// Writes the CA's key, which must not exist yet, and puts its certificate before those that the
@@ -59,7 +67,7 @@ struct PrivateAuthority {
   /// Issues a certificate for `hosts`; returns the files for the node's directory.
   func files(for hosts: [String]) throws -> ClusterBootstrap.ExtraFiles {
     var names: [String] = []
-    for host in hosts + Self.loopback {
+    for host in hosts + sharedNames + Self.loopback {
       // Clients drop the root's dot before they compare.
       let name = (host.hasSuffix(".") ? String(host.dropLast()) : host).lowercased()
       if !names.contains(name) { names.append(name) }

@@ -90,8 +90,8 @@ package struct APICredentials: Sendable {
   /// The URL of an address that a node lists for another member. Initial members are listed without
   /// a scheme, and speak TLS if the node that lists them does.
   package static func url(ofMember address: String, listedBy node: String) -> String {
-    let needsTLS = node.hasPrefix("https://") && !address.contains("://")
-    return APIClient.address(needsTLS ? "https://\(address)" : address)
+    let scheme = APIClient.address(node).prefix { $0 != ":" }
+    return APIClient.address(address.contains("://") ? address : "\(scheme)://\(address)")
   }
 
   private static func isPrivate(_ endpoint: String) -> Bool {

@@ -7,6 +7,10 @@ package struct SettingsView: ResponseDecodable, Sendable {
   package let nodeClosesReads: Bool
   /// Whether both registration and reads need a token at the responding node.
   package let isClosed: Bool
+  /// Whether the operator chose to serve the network without tokens or TLS.
+  package let isInsecure: Bool
+  /// Whether other hosts can reach the responding node, without that choice.
+  package let needsProtection: Bool
 
   package init(from decoder: ResponseDecoder) throws(MalformedResponse) {
     let settings: ResponseDecoder = try decoder.field("settings")
@@ -19,5 +23,8 @@ package struct SettingsView: ResponseDecodable, Sendable {
     let isRegistrationOpen = registration == "open" && !nodeClosesRegistration
     let areReadsOpen = reads == "open" && !nodeClosesReads
     isClosed = !isRegistrationOpen && !areReadsOpen
+    let exposure: String? = try decoder.field(ifPresent: "exposure")
+    isInsecure = exposure == "insecure"
+    needsProtection = exposure == "network"
   }
 }

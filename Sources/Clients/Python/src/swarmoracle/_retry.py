@@ -153,7 +153,9 @@ class Nodes:
 
 
 def _url(name: str) -> str:
-    url = (name if "://" in name else f"http://{name}").rstrip("/")
+    # No token may cross a network unencrypted because a scheme was omitted.
+    scheme = "http" if re.match(r"(localhost|127\.[0-9.]+|\[::1\])([:/]|$)", name, re.IGNORECASE) else "https"
+    url = (name if "://" in name else f"{scheme}://{name}").rstrip("/")
     parts = urlsplit(url)
     if parts.scheme not in ("http", "https") or not parts.hostname:
         raise ValueError(f"{name!r} is not a valid node URL, such as http://127.0.0.1:8001")
