@@ -10,6 +10,7 @@ import json
 import os
 import shutil
 import signal
+import ssl
 import subprocess
 import sys
 import time
@@ -60,9 +61,9 @@ def own(path):
 class Container:
     """One that is described, with its volumes: pairs of a directory here and a place there."""
 
-    def __init__(self, name, volumes, environment=None, address=None):
+    def __init__(self, name, volumes, environment=None, address=None, plan=None):
         self.name, self.volumes, self.environment = name, volumes, environment or {}
-        self.address, self.process = address, None
+        self.address, self.plan, self.process = address, plan, None
         self.log, self.root = f"{work}/{name}.log", f"{work}/root-{name}"
         # A device's name has 15 bytes at most.
         self.net = f"c{next(numbers)}"
@@ -70,7 +71,7 @@ class Container:
             if not os.path.exists(directory):
                 os.makedirs(directory)
                 own(directory)
-        os.makedirs(self.root)
+        os.makedirs(self.root, exist_ok=True)
         run("ip", "netns", "add", self.net)
         if address:
             run("ip", "link", "add", self.net, "type", "veth", "peer", "eth0", "netns", self.net)
@@ -101,10 +102,14 @@ class Container:
         return self.process.wait(60)
 
     def get(self, path):
-        """What the node answers, or None."""
+        """The node's response to the operator of its plan, or None."""
+        tls = ssl.create_default_context(cafile=f"{self.plan}/ca.crt")
+        # A pod's certificate does not have its address.
+        tls.check_hostname = False
+        headers = {"Authorization": f"Bearer {open(f'{self.plan}/operator.token').read().strip()}"}
         try:
-            url = f"http://{self.address}:8001{path}"
-            return json.load(urllib.request.urlopen(url, timeout=2))
+            request = urllib.request.Request(f"https://{self.address}:8001{path}", headers=headers)
+            return json.load(urllib.request.urlopen(request, timeout=2, context=tls))
         except (OSError, ValueError):
             return None
 
@@ -138,12 +143,14 @@ def votes_anew(node, witness):
 class Agent:
     """One that writes through one address."""
 
-    def __init__(self, api):
-        self.api, self.token = api, f"{work}/{next(numbers)}.token"
+    def __init__(self, api, plan):
+        self.api, self.plan, self.token = api, plan, f"{work}/{next(numbers)}.token"
         self.questions, self.error = itertools.count(1), ""
 
     def call(self, *arguments):
         command = ["swarmoracle", "agent", *arguments, "--api", self.api, "--consistency", "final"]
+        if self.api.startswith("https://"):
+            command += ["--ca-file", f"{self.plan}/ca.crt"]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120)
         self.error = done.stderr
         return done.returncode == 0
@@ -151,7 +158,8 @@ class Agent:
     def register(self):
         if os.path.exists(self.token):
             os.remove(self.token)
-        return self.call("register", "--name", f"agent {next(numbers)}", "--save", self.token)
+        return self.call("register", "--name", f"agent {next(numbers)}", "--save", self.token,
+                         "--token-file", f"{self.plan}/operator.token")
 
     def ask(self):
         text = f"Which number follows {next(self.questions)}?"
@@ -176,39 +184,123 @@ class Names:
         self.process.send_signal(signal.SIGHUP)
 
 
-def compose(names):
-    services = yaml.safe_load(open("configs/containers/compose.yaml"))["services"]
+class Project:
+    """The services of compose.yaml, with volumes of their own."""
 
-    def container(name, address=None):
-        service = services[name]
+    def __init__(self, name, names):
+        self.name, self.names = name, names
+        self.services = yaml.safe_load(open("configs/containers/compose.yaml"))["services"]
+        self.plan = f"{work}/{name}/founders"
+        self.planner, self.operator = self.container("plan"), self.container("operator", "10.90.0.9")
+        self.nodes = []
+        for service in sorted(key for key in self.services if key.startswith("node-")):
+            self.add(service)
+
+    def container(self, name, address=None):
+        service = self.services[name]
         volumes = [entry.split(":")[:2] for entry in service["volumes"]]
         return Container(
-            name, [(f"{work}/compose/{volume}", place) for volume, place in volumes],
-            service.get("environment"), address)
+            service.get("hostname", name), [(f"{work}/{self.name}/{volume}", place) for volume, place in volumes],
+            service.get("environment"), address, self.plan)
 
-    nodes = [container(name, service["networks"]["swarm"]["ipv4_address"])
-             for name, service in services.items() if name.startswith("node-")]
-    names.tell([("nodes", node.address) for node in nodes])
-    plan = container("plan")
-    command = [word.replace("$$", "$") for word in services["plan"]["command"]]
+    def add(self, name):
+        self.nodes.append(self.container(name, self.services[name]["networks"]["swarm"]["ipv4_address"]))
+        self.names.tell([("nodes", node.address) for node in self.nodes] + [("proxy", "10.90.0.1")])
+        return self.nodes[-1]
+
+    def words(self, name, key):
+        return [word.replace("$$", "$") for word in self.services[name][key]]
+
+    def finish(self, container, *command):
+        open(container.log, "w").close()
+        container.start(*command)
+        assert container.process.wait(120) == 0, open(container.log).read()
+        return open(container.log).read()
+
+    def run_plan(self):
+        self.finish(self.planner, *self.words("plan", "entrypoint"), *self.words("plan", "command"))
+
+    def operate(self, line):
+        directory = self.services["operator"]["working_dir"]
+        return self.finish(self.operator, "env", "-C", directory, *self.words("operator", "entrypoint"), *line.split())
+
+    def start_proxy(self):
+        """Runs the proxy's command on the host, which has its port."""
+        command = [word.replace("/run/ca", f"{work}/{self.name}/ca").replace(
+            "/usr/local/etc/haproxy", "configs/containers") for word in self.words("proxy", "command")]
+        self.proxy = subprocess.Popen(
+            command, env={**os.environ, **self.services["proxy"]["environment"]},
+            stdout=open(f"{work}/proxy.log", "a"), stderr=subprocess.STDOUT)
+
+    def down(self):
+        self.proxy.terminate()
+        self.proxy.wait(60)
+        for node in self.nodes:
+            assert node.stop() == 0, open(node.log).read()
+        for container in started:
+            subprocess.run(["ip", "link", "delete", container.net], stderr=subprocess.DEVNULL)
+
+
+def compose(names):
+    project = Project("compose", names)
+    nodes = project.nodes
     for _ in range(2):
-        plan.start(*services["plan"]["entrypoint"], *command)
-        assert plan.process.wait(60) == 0, open(plan.log).read()
+        project.run_plan()
     for node in nodes:
-        mounted = [os.listdir(volume) for volume, place in node.volumes if place == "/run/founders"]
-        assert mounted == [[f"{node.name}.tar"]], f"{node.name} mounts {mounted}"
+        mounted = [sorted(os.listdir(volume)) for volume, place in node.volumes if place == "/run/founders"]
+        assert mounted == [[f"{node.name}.key", f"{node.name}.tar"]], f"{node.name} mounts {mounted}"
+    assert os.listdir(f"{work}/compose/ca") == ["ca.crt"]
     for node in nodes[:-1]:
         node.start()
     waiting = f"waiting for {nodes[-1].address}:4001 to say"
     until("compose: three of four wait for the fourth", lambda: waiting in open(nodes[0].log).read())
     nodes[-1].start()
-    agent = Agent(f"http://{nodes[0].address}:8001")
+    project.start_proxy()
+    agent = Agent("https://127.0.0.1:8080", project.plan)
     until("compose: with the fourth they agree", agent.register)
     until("compose: all have the same", lambda: have_the_same(nodes))
-    nodes.pop().stop(signal.SIGKILL)
+    stranger = ["swarmoracle", "agent", "list", "--api", agent.api, "--ca-file", f"{project.plan}/ca.crt"]
+    assert "returned 401" in subprocess.run(stranger, capture_output=True, text=True).stderr
+
+    project.operate("member add 10.90.0.15 --to invitation/own.invitation")
+    project.add("invited").start()
+    until("compose: an invited node joins over TLS", lambda: have_the_same(nodes))
+    registered = json.loads(project.operate("agent register --name ada -o json"))
+    with open(agent.token, "w") as file:
+        file.write(registered["token"])
+    names_of_fifth = run("openssl", "x509", "-in", f"{work}/compose/node-5/node/api.crt", "-noout", "-text")
+    assert "DNS:proxy" in names_of_fifth, names_of_fifth
+    agent.api = "https://proxy:8080"
+    nodes.pop(3).stop(signal.SIGKILL)
     until("compose: finality survives a crash", agent.ask)
-    for node in nodes:
-        assert node.stop() == 0, open(node.log).read()
+    project.down()
+
+
+def compose_with_open_volumes(names):
+    """Volumes from a release that planned without TLS, and recorded no choice."""
+    project = Project("open", names)
+    run("swarmoracle", "cluster", "plan", "--insecure", "--archives", "--dir", project.plan,
+        *[node.address for node in project.nodes])
+    for node in project.nodes:
+        run("tar", "-xf", f"{project.plan}/{node.name}.tar", "-C", project.plan)
+        file = f"{project.plan}/{node.name}/node.json"
+        settings = json.load(open(file))
+        del settings["insecure"]
+        with open(file, "w") as output:
+            json.dump(settings, output)
+        shutil.move(f"{project.plan}/{node.name}", f"{work}/open/{node.name}/node")
+    run("sed", "-i", f"s,{project.plan},/run/founders,", f"{project.plan}/cluster.json")
+    own(f"{work}/open")
+    project.run_plan()
+    for node in project.nodes:
+        node.start()
+    project.start_proxy()
+    agent = Agent("http://127.0.0.1:8080", project.plan)
+    until("open volumes: the operator is served", agent.register)
+    assert not agent.ask() and "rotate-token --access closed" in agent.error, agent.error
+    project.operate("operator rotate-token --access closed")
+    until("open volumes: one command lets agents in again", agent.ask)
+    project.down()
 
 
 def kubernetes(names):
@@ -302,4 +394,5 @@ def kubernetes(names):
 
 names = Names()
 compose(names)
+compose_with_open_volumes(names)
 kubernetes(names)

@@ -9,7 +9,7 @@
 # of its own.
 if [ -z "${TOOLS:-}" ]; then
   source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
-  needs haproxy dnsmasq-base
+  needs haproxy dnsmasq-base openssl
   TOOLS="$(Tests/virtualenv tools)"
   export TOOLS
   files=configs/containers
@@ -22,13 +22,15 @@ if [ -z "${TOOLS:-}" ]; then
   for file in configs/haproxy.cfg "$files/haproxy.cfg"; do
     step "$file" env NODES=nodes:8001 haproxy -c -f "$file"
   done
+  step 'a secure plan' "$program" cluster plan 192.0.2.1 --dir "$work/plan"
+  step 'configs/haproxy.cfg with TLS' env TLS="$work/plan/node-1" haproxy -c -f configs/haproxy.cfg
   "Tests/Hosts/containers.sh" "$program"
   exit
 fi
 source "$(dirname "${BASH_SOURCE[0]}")/namespaces.sh"
 
 # What an image has, and the names that containers find each other by.
-mkdir /run/bin /run/founders /run/founder-{1,2,3,4}
+mkdir /run/bin /run/{ca,invitation,plan} /run/founders /run/founder-{1,2,3,4}
 touch /run/bin/swarmoracle /run/names
 mount --bind "$program" /run/bin/swarmoracle
 install configs/containers/run-node /run/bin

@@ -58,14 +58,14 @@ printf 'nodes 4\nduration 10m\nat 1s partition 1,2/3,4\n' >"$work/long.txt"
 
 for host in 1 2 3 4; do add_host "node-$host" "192.0.2.$host"; done
 ip address add 192.0.2.254/24 dev bridge
-"$program" cluster plan --secure --dir "$plan" 192.0.2.{1,2,3,4} >/dev/null
+"$program" cluster plan --dir "$plan" 192.0.2.{1,2,3,4} >/dev/null
 for host in 1 2 3; do opt_in "$host"; done
 for host in 1 2 3 4; do start "$host"; done
 last=$!
 await 'the cluster starts' all_serve
 
 # A CA file replaces the system's CAs. The mount is private to this script.
-"$program" cluster plan --secure --dir "$work/other" 192.0.2.1 >/dev/null
+"$program" cluster plan --dir "$work/other" 192.0.2.1 >/dev/null
 mount -t tmpfs tmpfs /etc/ssl/certs
 cp "$plan/ca.crt" /etc/ssl/certs/cluster.pem
 refuses 'verification failed' agent list "${remote[@]}" --ca-file "$work/other/ca.crt"

@@ -4,6 +4,7 @@ import contextlib
 import http.client
 import json
 import os
+import re
 import shutil
 import signal
 import ssl
@@ -72,7 +73,7 @@ class FleetCase(unittest.TestCase):
         hosts = " ".join(f"h{host}.nodes.example" for host in range(1, count + 1))
         self.tool(f"cluster plan --archives {options} {hosts}")
         self.tool("context add test --dir plan")
-        if "--secure" in options:
+        if "--insecure" not in options:
             self.tls = ssl.create_default_context(cafile=self.home / "plan/ca.crt")
 
     def unpack(self, host, options=""):
@@ -148,7 +149,7 @@ class Founding(FleetCase):
         self.assertIn("the cluster has run before", self.log(4))
 
     def test_a_founder_without_its_directory_neither_founds_in_a_partition_nor_forgets_its_swarms(self):
-        self.found(4, "--secure")
+        self.found(4)
         self.tool("swarm create orders --replicas 4")
         self.tool("swarm create alone --hosts node-4")
         self.register("orders")
@@ -200,9 +201,9 @@ class Founding(FleetCase):
             self.assertIn("founding a new cluster", self.log(host))
 
     def test_a_token_admits_no_node_that_is_less_protected_than_the_members(self):
-        self.found(1, "--secure")
+        self.found(1)
         (self.home / "token").write_text(self.tool("node ticket"))
-        refusal = self.tool("node join ../token --dir node", 2, status=1)
+        refusal = self.tool("node join ../token --dir node --insecure", 2, status=1)
         self.assertRegex(refusal, "lacks a master key .* and a TLS certificate")
         self.tool("cluster credentials h2.nodes.example --dir plan --to h2/tls")
         tls = {"api": {"certificateFile": "../tls/api.crt", "privateKeyFile": "../tls/api.key"}}
@@ -216,7 +217,7 @@ class Group(FleetCase):
         return self.tool("node join ../group.invitation --dir node --timeout 2m", host, **options)
 
     def test_five_hosts_join_at_once_from_one_file_and_one_returns_without_its_disk(self):
-        self.found(3, "--secure")
+        self.found(3)
         self.tool("member add --count 5 *.nodes.example")
         self.assertNotIn(
             (self.home / "plan/ca.key").read_text().split()[-4], (self.home / "group.invitation").read_text()
@@ -243,7 +244,7 @@ class Group(FleetCase):
 
     def test_the_old_member_stays_while_it_alone_has_a_memory(self):
         self.found(1)
-        self.tool("member add --count 1")
+        self.tool("member add --count 1 *.nodes.example")
         (self.home / "label.json").write_text('{"labels": ["cold"]}')
         self.tool("node join ../group.invitation --dir node --settings ../label.json", 2)
         self.register()
@@ -261,7 +262,7 @@ class Group(FleetCase):
         self.assertEqual(sorted(self.members()), ["h2", "node-1"])
 
     def test_a_name_is_taken_from_no_running_node_and_from_no_other_member(self):
-        self.found(1)
+        self.found(1, "--insecure")
         self.tool("member add --count 3")
         self.join(2)
         self.assertIn("is not of this invitation", self.join(3, status=1, name="node-1"))
@@ -270,7 +271,7 @@ class Group(FleetCase):
 
     def test_a_renewal_reaches_deployed_copies_and_a_revocation_ends_them(self):
         self.found(1)
-        self.tool("member add --count 2 --expires 1s")
+        self.tool("member add --count 2 --expires 1s *.nodes.example")
         shutil.copy(self.home / "group.invitation", self.home / "copy")
         time.sleep(1)
         self.assertIn("has expired", self.tool("node join ../copy --dir node", 2, status=1))
@@ -319,7 +320,7 @@ class BehindNAT(FleetCase):
 
 class Certificates(FleetCase):
     def test_an_expiring_certificate_is_reported_and_renewed_under_a_new_ca(self):
-        self.found(1, "--secure")
+        self.found(1)
         self.register()
         issue = (
             "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 1 -subj /CN=node"
@@ -349,7 +350,8 @@ class Certificates(FleetCase):
         eventually(lambda: self.tool("cluster status"))
 
     def test_a_planned_node_starts_although_no_interface_has_its_public_address(self):
-        self.tool("cluster plan 198.51.100.7")
+        self.tool("cluster plan 198.51.100.7 --tls-name h1.nodes.example")
+        self.tls = ssl.create_default_context(cafile=self.home / "plan/ca.crt")
         self.tool("cluster plan 10.9.9.9 --dir private")
         self.assertIn("transport.listen", self.tool("node start --dir ../private/node-1", 1, status=1))
         command = [*on(1), PROGRAM, "node", "start", "--dir", self.home / "plan/node-1"]
@@ -357,6 +359,121 @@ class Certificates(FleetCase):
         self.addCleanup(node.kill)
         self.wait_until_safe(1)
         self.assertEqual(self.tool("node health --dir ../plan/node-1", 1), "ready\n")
+
+
+class Exposure(FleetCase):
+    """What other hosts get from a node with no option, and from one that an earlier release left open."""
+
+    def status(self, host, path, **headers):
+        with contextlib.closing(http.client.HTTPConnection(f"h{host}.nodes.example", 8001, timeout=15)) as connection:
+            connection.request("GET", path, headers=headers)
+            return connection.getresponse().status
+
+    def start_open_node(self):
+        """Starts a node as after an upgrade: open on its network address, with no recorded choice."""
+        self.tool("cluster plan --insecure --listen 0.0.0.0 h1.nodes.example")
+        shutil.move(self.home / "plan/node-1", self.home / "h1/node")
+        self.start(1)
+        self.tool("context add test --dir plan")
+        self.register()
+        kill(1)
+        file = self.home / "h1/node/node.json"
+        settings = json.loads(file.read_text())
+        del settings["insecure"]
+        file.write_text(json.dumps(settings))
+        self.start(1)
+        eventually(lambda: self.assertIn("loopback-only", self.tool("node health --dir node", 1)))
+
+    def start(self, host):
+        with (self.home / f"h{host}/node/node.log").open("a") as log:
+            command = [*on(host), "setsid", "-f", PROGRAM, "node", "start", "--dir", "node"]
+            subprocess.run(command, cwd=self.home / f"h{host}", stdout=log, stderr=log, check=True)
+
+    def test_an_open_node_serves_only_loopback_until_the_operator_closes_it(self):
+        self.start_open_node()
+        remedy = "rotate-token --access closed"
+        paths = ("/health", "/ready", "/v1/questions", "/v1/ws", "/graphql", "/mcp", "/v1/swarms/other/questions")
+        self.assertEqual([self.status(1, path) for path in paths], [200, 503, 403, 403, 403, 403, 403])
+        self.assertIn(remedy, self.tool("agent list --api http://192.0.2.1:8001", 2, status=1))
+        self.assertIn(remedy, self.tool("doctor --dir node", 1, status=1))
+        self.assertIn(remedy, self.log(1))
+        self.tool("agent list --api 127.0.0.1:8001", 1)
+        self.assertIn("--access closed", self.tool("operator rotate-token", status=64))
+        self.tool(f"operator {remedy}")
+        self.wait_until_safe(1)
+        self.remember(1)
+        self.assertEqual(self.status(1, "/v1/questions"), 401)
+        self.assertIn("in plain text", self.tool("doctor --dir node", 1, status=1))
+        self.assertIn("cluster credentials --new-ca", self.tool("member add h2.nodes.example", status=64))
+        self.tool("member add h2.nodes.example --insecure")
+        self.assertIn("at http://", self.tool("node join ../h2.nodes.example.invitation --dir node", 2))
+
+    def test_an_open_policy_is_the_choice_which_new_nodes_inherit(self):
+        self.start_open_node()
+        (self.home / "plan/operator.token").unlink()
+        self.tool("operator rotate-token --access open")
+        self.assertEqual(self.status(1, "/v1/questions"), 200)
+        self.assertEqual(self.status(1, "/v1/questions", Host="page.example"), 403)
+        self.tool("operator rotate-token")
+        self.tool("member add h2.nodes.example")
+        self.tool("node join ../h2.nodes.example.invitation --dir node", 2)
+        (self.home / "token").write_text(self.tool("node ticket"))
+        self.tool("node join ../token --dir node --advertise h3.nodes.example", 3)
+        for host in (2, 3):
+            self.wait_until_safe(host)
+            self.assertIs(json.loads((self.home / f"h{host}/node/node.json").read_text())["insecure"], True)
+        self.tool("swarm create public --open --hosts node-2")
+        eventually(lambda: self.assertEqual(self.status(1, "/v1/swarms/public/questions"), 200))
+        self.assertEqual(self.status(1, "/v1/swarms/public/questions", Host="page.example"), 403)
+
+    def test_later_certificates_have_the_names_of_the_plan(self):
+        self.found(1, "--tls-name h2.nodes.example")
+        self.tool("member add 192.0.2.2")
+        self.tool("node join ../192.0.2.2.invitation --dir node", 2)
+        self.wait_until_safe(2)
+
+
+class Parties(FleetCase):
+    def test_the_guide_to_signed_swarms_works_with_a_ca_for_each_party(self):
+        guide = Path("docs/signed.md").read_text().split("## Four parties")[1].split("\n## ")[0]
+        steps = [line.strip() for block in re.findall(r"```sh\n(.*?)```", guide, re.DOTALL)
+                 for line in block.replace("\\\n", "").splitlines()]
+        variables = {"PATH": f"{self.home}:{os.environ['PATH']}"}
+        (self.home / "swarmoracle").symlink_to(PROGRAM)
+
+        def step(start, host=1):
+            """Runs the guide's line that starts so, as the party of a host."""
+            [line] = [line for line in steps if line.removeprefix("swarmoracle ").startswith(start)]
+            line = line.replace("sot1_…", "$TOKEN").replace(" &", " >a/node.log 2>&1 &" if line[-1] == "&" else " &")
+            if start.startswith("export"):
+                line += "; env"
+            done = subprocess.run([*on(host), "bash", "-ec", line], cwd=self.home / f"h{host}", text=True,
+                                  env=os.environ | variables, capture_output=True)
+            self.assertEqual(done.returncode, 0, f"{line}: {done.stdout}{done.stderr}")
+            return done.stdout + done.stderr
+
+        def export(start):
+            variables.update(re.findall(r"^(SSL_CERT_FILE|SWARMORACLE_\w+)=(.*)$", step(start), re.MULTILINE))
+
+        step("cluster plan")
+        step("node start")
+        variables["A"] = json.loads((self.home / "h1/plan/cluster.json").read_text())["nodes"][0]["id"]
+        shutil.copy(self.home / "h1/a/ca.crt", self.home / "h1/a.crt")
+        for host, party in zip((2, 3, 4), "BCD", strict=True):
+            variables["TOKEN"] = eventually(lambda: step("node ticket")).strip()
+            variables[party] = re.search(r"ID is (\w+)", step("node join", host))[1]
+            shutil.copy(self.home / f"h{host}/b/ca.crt", self.home / f"h1/{party.lower()}.crt")
+        step("cat")
+        export("export SSL_CERT_FILE")
+        step("validators change")
+        step("swarm create")
+        eventually(lambda: step("cp b/", 2))
+        variables["IDENTITY"] = re.search(r"identity\W+(\S+)", step("signing-key create", 2))[1]
+        step("agent register")
+        export("export SWARMORACLE_SIGNING_KEY")
+        variables["QUESTION"] = re.search(r"[0-9a-f-]{36}", eventually(lambda: step("agent ask", 2)))[0]
+        step("agent answer", 2)
+        self.assertIn("Is 91 prime?", step("agent show", 2))
 
 
 if __name__ == "__main__":

@@ -61,7 +61,7 @@ class Growth(unittest.TestCase):
             ip(0, f"link set h{host} up")
             ip(host, "link set eth0 mtu 1500")
             self.addCleanup(send_signal, host, signal.SIGKILL)
-        self.tool("cluster plan --secure h1.example")
+        self.tool("cluster plan h1.example")
         for name in ("node-1", "master-keys"):
             shutil.move(self.home / "plan" / name, self.home / "h1")
         self.start(1, "node-1")

@@ -10,7 +10,8 @@
 source "$(dirname "${BASH_SOURCE[0]}")/packaged.sh"
 
 plan="$work/plan"
-api=http://192.0.2.1:8001,http://192.0.2.2:8001,http://192.0.2.3:8001
+api=192.0.2.1:8001,192.0.2.2:8001,192.0.2.3:8001
+export SSL_CERT_FILE="$plan/ca.crt"
 
 start() { ssh "root@$2" "systemctl enable --now swarmoracle@$1"; }
 
@@ -25,7 +26,7 @@ stop() {
 register() {
   rm -f "$work/token"
   "$program" agent register --name "agent $RANDOM" --save "$work/token" --api "$api" \
-    --consistency final
+    --token-file "$plan/operator.token" --consistency final
 }
 
 write() { "$program" agent ask "$1" --token-file "$work/token" --api "$2" --consistency final; }
@@ -39,8 +40,9 @@ for i in 1 2 3 4; do add_host "node-$i" "192.0.2.$i"; done
 ip address add 192.0.2.254/24 dev bridge
 
 "$program" cluster plan --dir "$plan" 192.0.2.1 192.0.2.2 192.0.2.3 192.0.2.4 | tee "$work/next"
+# For each host, one command copies its master key and one its directory.
 grep ' ssh root@' "$work/next" >"$work/commands"
-[ "$(wc -l <"$work/commands")" -eq 4 ]
+[ "$(wc -l <"$work/commands")" -eq 8 ]
 bash -e "$work/commands"
 await 'four hosts agree on what an agent writes right after their start' register
 eval "$(grep -o 'rm -r .*' "$work/next")"
@@ -57,10 +59,12 @@ stop node-4 TERM
 on node-4 ip address flush dev eth0
 on node-4 ip address add 192.0.2.44/24 dev eth0
 sed -i 's/192\.0\.2\.4:/192.0.2.44:/g' "$work/node-4/node-4/node.json" "$plan/cluster.json"
+"$program" cluster credentials 192.0.2.44 --dir "$plan" --to "$work/renewed"
+cp "$work"/renewed/api.{crt,key} "$work/node-4/node-4"
 start node-4 192.0.2.44
 stop node-1 KILL
 await 'one that returned at another address is one of three that agree' \
-  write 'Is everybody found again?' http://192.0.2.44:8001
+  write 'Is everybody found again?' https://192.0.2.44:8001
 start node-1 192.0.2.1
 await 'in the end all have the same' "$program" cluster status --dir "$plan"
 cat "$work/output"

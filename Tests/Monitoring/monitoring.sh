@@ -9,7 +9,8 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 
 needs prometheus
-step 'the configuration of Prometheus' promtool check config configs/monitoring/prometheus.yml
+step 'the configuration of Prometheus' \
+  promtool check config --syntax-only configs/monitoring/prometheus.yml
 step 'the alarms go off when they should' promtool test rules Tests/Monitoring/alerts.test.yml
 step 'three nodes' "$program" cluster up 3 --dir "$cluster" --detach
 for part in queries doctor top; do

@@ -68,6 +68,8 @@ def queries():
     atexit.register(exporter.kill)
     targets += f", '{exporter_address}'"
     text = re.sub(r"targets: \[.*\]", f"targets: [{targets}]", text).replace("15s", "1s")
+    text, count = re.subn(r" +(scheme|tls_config|authorization):.*\n", "", text)
+    assert count == 3, "the settings that a local cluster does without"
     text = text.replace("alerts.yml", os.path.abspath("configs/monitoring/alerts.yml"))
     with open(f"{work}/prometheus.yml", "w") as file:
         file.write(text)

@@ -11,7 +11,8 @@ RUN groupadd --system --gid 997 swarmoracle \
   && apt-get install -y --no-install-recommends systemd-standalone-sysusers /tmp/swarmoracle_*.deb \
   && rm -rf /tmp/swarmoracle_*.deb /var/lib/apt/lists/* \
   && install -d -m 0700 -o swarmoracle -g swarmoracle /var/lib/swarmoracle /run/founders \
-    /run/founder-1 /run/founder-2 /run/founder-3 /run/founder-4 /run/invitation
+    /run/founder-1 /run/founder-2 /run/founder-3 /run/founder-4 /run/invitation \
+  && install -d -m 0755 -o swarmoracle -g swarmoracle /run/ca
 COPY run-node /usr/local/bin/
 
 USER 997:997

@@ -1,9 +1,9 @@
-# Four nodes on one host, of which one may fail, behind a load balancer at http://127.0.0.1:8080:
+# Four nodes on one host, of which one may fail, behind a load balancer at https://127.0.0.1:8080:
 #
 #   docker compose -f configs/containers/compose.yaml up --detach
 #
-# The first start creates the cluster. docs/containers.md explains how to build the image, and how
-# to add a node.
+# The first start creates the cluster. docs/containers.md explains how to build the image, connect
+# an agent and add a node.
 x-node: &node
   image: swarmoracle
   restart: unless-stopped
@@ -30,11 +30,15 @@ services:
         set -e
         cd /run/founders
         test -e cluster.json ||
-          swarmoracle cluster plan --dir /run/founders --archives 10.90.0.1{1,2,3,4}
+          swarmoracle cluster plan --dir /run/founders --archives --tls-name proxy 10.90.0.1{1,2,3,4}
         for n in 1 2 3 4; do
-          test ! -e node-$$n.tar || mv node-$$n.tar /run/founder-$$n/
+          for file in node-$$n.tar master-keys/node-$$n.key; do
+            test ! -e $$file || mv $$file /run/founder-$$n/
+          done
         done
+        if grep -q https:// cluster.json; then install -m 644 ca.crt /run/ca/; fi
     volumes:
+      - ca:/run/ca
       - founders:/run/founders
       - founder-1:/run/founder-1
       - founder-2:/run/founder-2
@@ -94,7 +98,7 @@ services:
   operator:
     image: swarmoracle
     profiles: [operator]
-    # Without a context, most commands do not send the operator token over plain HTTP.
+    # The context gives every command the cluster's addresses, CA and operator token.
     entrypoint:
       - sh
       - -c
@@ -109,13 +113,22 @@ services:
   proxy:
     image: haproxy:2.6
     restart: unless-stopped
+    depends_on:
+      plan:
+        condition: service_completed_successfully
+    # A cluster that was planned without TLS has no CA.
+    command:
+      - sh
+      - -c
+      - test -e /run/ca/ca.crt || export PLAIN=1; exec haproxy -W -db -f /usr/local/etc/haproxy/haproxy.cfg
     environment:
       NODES: nodes:8001
     networks: [swarm]
     ports: ["127.0.0.1:8080:8080"]
-    volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro"]
+    volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro", "ca:/run/ca:ro"]
 
 volumes:
+  ca:
   founders:
   founder-1:
   founder-2:

@@ -2,9 +2,8 @@
 #
 #   prometheus --config.file=configs/monitoring/prometheus.yml --storage.tsdb.path=/tmp/prometheus
 #
-# List the API addresses of all nodes; `swarmoracle cluster up 4 --base-port 8000` uses these. Nodes
-# that serve TLS need `scheme: https`, with a private CA also `tls_config: {ca_file: ca.crt}`, and
-# restricted reads need an agent's token: `authorization: {credentials_file: prometheus.token}`.
+# List the API addresses of all nodes, and put plan/ca.crt and a read-only agent's token beside this
+# file. For `swarmoracle cluster up`, delete scheme, tls_config and authorization.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -14,5 +13,8 @@ rule_files:
 
 scrape_configs:
   - job_name: swarmoracle
+    scheme: https
+    tls_config: {ca_file: ca.crt}
+    authorization: {credentials_file: prometheus.token}
     static_configs:
-      - targets: ['127.0.0.1:8001', '127.0.0.1:8002', '127.0.0.1:8003', '127.0.0.1:8004']
+      - targets: ['192.0.2.1:8001', '192.0.2.2:8001', '192.0.2.3:8001', '192.0.2.4:8001']
