@@ -123,6 +123,7 @@ PHASES = [
         Stage("restart", f"{SUITE} history Restart"),
         Stage("service", f"configs/build-deb; Tests/Service/systemd.sh {PACKAGE}"),
         Stage("kubernetes", f'configs/build-deb; Tests/Kubernetes/release.sh "$PROGRAM" {PACKAGE}', timeout_minutes=45),
+        Stage("helm-upgrades", 'Tests/Kubernetes/upgrades.sh "$PROGRAM"'),
         Stage("simulations", '"$PROGRAM" simulate --nightly --seeds 2..2', timeout_minutes=60),
         Stage("quick-build", "Tests/Install/quick-build.sh", timeout_minutes=60),
         Stage("debian-13", 'Tests/Install/debian-13.sh "$PROGRAM"', timeout_minutes=90),

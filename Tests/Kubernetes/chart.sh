@@ -9,7 +9,8 @@ install_tools helm
 tools="$(Tests/virtualenv tools)"
 chart=configs/helm/swarmoracle
 "$program" cluster plan --helm db.prod --dir "$work/plan" >/dev/null
-values=(--namespace prod --values "$work/plan/values.json" --set image=swarmoracle:test)
+values=(--namespace prod -f "$work/plan/values.json" -f "$work/plan/values.yaml"
+  --set image=swarmoracle:test)
 
 # Renders the chart with further options, and validates the result against Kubernetes' schemas.
 render() {
@@ -33,9 +34,11 @@ is_refused() {
 step 'helm lint' helm lint --strict "$chart" "${values[@]}"
 render 'the default values'
 has '/ready?safe=1'
-has 'sor1_'
+has 'podAntiAffinity'
 render 'existing claims and secrets' --set replicas=6 --set tls.existingSecret=issued \
-  --set backups.existingClaim=shared --set foundersClaim=restored --set settings.region=eu
+  --set backups.existingClaim=shared --set foundersClaim=restored --set settings.region=eu \
+  --set spreading.hosts=ScheduleAnyway --set 'backups.recipients={sor1_further}'
+has 'sor1_further'
 has 'secretName: "issued"'
 has 'claimName: "restored"'
 render 'no backups' --set backups.enabled=false
@@ -46,6 +49,7 @@ has 'kind: ServiceMonitor'
 
 is_refused 'cluster plan --helm db.default' db --set image=x
 is_refused 'planned with --helm db.prod' other "${values[@]}"
+is_refused 'set image in plan/values.yaml' db "${values[@]}" --set image=
 is_refused 'replicas' db "${values[@]}" --set replicas=3
 is_refused 'replica' db "${values[@]}" --set replica=5
 is_refused 'tokenSecret' db "${values[@]}" --set serviceMonitor.enabled=true

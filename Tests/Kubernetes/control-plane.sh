@@ -5,7 +5,7 @@
 #   Tests/Kubernetes/control-plane.sh STATE_DIRECTORY COMMAND...
 set -euo pipefail
 if [ $$ -ne 1 ]; then
-  echo 'run this in new namespaces, as release.sh does' >&2
+  echo 'run this in new namespaces, as in_control_plane in tools.sh does' >&2
   exit 1
 fi
 state="$1"
@@ -54,9 +54,13 @@ await test -s "$state/apiserver.crt"
   kubectl config use-context test
 } >/dev/null
 await kubectl get --raw /readyz
+controllers=(statefulset deployment replicaset disruption serviceaccount garbagecollector
+  persistentvolume-binder pvc-protection)
 kube-controller-manager --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
-  --controllers statefulset,disruption,serviceaccount,pvc-protection,garbagecollector \
-  &>"$state/controllers.out" &
+  --controllers "$(IFS=, && echo "${controllers[*]}")" &>"$state/controllers.out" &
+kube-scheduler --kubeconfig "$KUBECONFIG" --leader-elect=false --secure-port 0 \
+  &>"$state/scheduler.out" &
 kubectl proxy --port 8002 &>/dev/null &
 python3 "$(dirname "${BASH_SOURCE[0]}")/kubelet.py" "$state" &>"$state/kubelet.log" &
+await kubectl get serviceaccount default
 "$@"

@@ -1,9 +1,11 @@
-"""A stand-in for the scheduler, the kubelet and cluster DNS, in the namespace "default": kubelet.py STATE
+"""A stand-in for the kubelets, a volume provisioner and cluster DNS, in the namespace "default": kubelet.py STATE
 
 A pod is its first container: process 1 in the image's read-only tree, with its own user, network and address. It
 imitates secrets, config maps and their updates, claims, subPath, fsGroup, restarts, and startup, readiness and liveness
-probes over HTTP. It ignores limits, seccomp, hooks and scheduling constraints. A service's name resolves to its pods.
-A pod's output goes to STATE/POD.log.
+probes over HTTP. It ignores limits, seccomp and hooks. A service's name resolves to its pods. A pod's output goes to
+STATE/POD.log.
+
+With IDLE_PODS=1, pods run no process. Each is ready unless STATE/unready has a file named after it or its image.
 """
 
 import base64
@@ -32,9 +34,9 @@ def shell(line):
     return subprocess.run(["bash", "-ec", line], check=True, stdout=subprocess.PIPE, text=True).stdout.strip()
 
 
-def api(path, method="GET", body=None):
+def api(path, method="GET", body=None, scope="namespaces/default/"):
     kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-    url = f"http://127.0.0.1:8002/api/v1/namespaces/default/{path}"
+    url = f"http://127.0.0.1:8002/api/v1/{scope}{path}"
     request = urllib.request.Request(url, body and json.dumps(body).encode(), {"Content-Type": kind}, method=method)
     with urllib.request.urlopen(request) as response:
         return json.load(response)
@@ -47,13 +49,20 @@ def image(name):
     return shell(f"buildah mount $(buildah from --pull-never {name})"), command
 
 
-def is_schedulable(spec):
-    """Whether all claims of a pod exist, and are not being deleted."""
-    claims = {claim["metadata"]["name"]: claim["metadata"] for claim in api("persistentvolumeclaims")["items"]}
-    names = [
-        volume["persistentVolumeClaim"]["claimName"] for volume in spec["volumes"] if "persistentVolumeClaim" in volume
-    ]
-    return all(name in claims and "deletionTimestamp" not in claims[name] for name in names)
+def provision(provisioned):
+    """Creates a volume, which any host can attach, for each new claim."""
+    for claim in api("persistentvolumeclaims")["items"]:
+        reference = {key: claim["metadata"][key] for key in ("name", "namespace", "uid")}
+        if reference["uid"] in provisioned:
+            continue
+        spec = {
+            "accessModes": claim["spec"]["accessModes"],
+            "capacity": claim["spec"]["resources"]["requests"],
+            "claimRef": reference,
+            "hostPath": {"path": str(STATE / "volumes" / reference["uid"])},
+        }
+        api("persistentvolumes", "POST", {"metadata": {"name": reference["uid"]}, "spec": spec}, scope="")
+        provisioned.add(reference["uid"])
 
 
 class Probe:
@@ -85,15 +94,55 @@ class Probe:
 
 
 class Pod:
-    numbers = itertools.count(10)
+    """A scheduled pod, as the API server sees it."""
+
+    numbers = itertools.cycle(range(10, 250))
 
     def __init__(self, item):
         self.metadata, self.spec = item["metadata"], item["spec"]
         self.name, self.container = self.metadata["name"], self.spec["containers"][0]
-        number = next(self.numbers)
-        self.network, self.address = f"pod{number}", f"10.90.0.{number}"
-        self.process, self.reported, self.kill_at = None, None, None
-        self.is_ready, self.starts, self.start_due, self.sync_due = False, 0, 0, 0
+        self.number = next(self.numbers)
+        self.address = f"10.90.0.{self.number}"
+        self.is_ready, self.starts, self.reported = False, 0, None
+
+    def delete(self):
+        options = {"gracePeriodSeconds": 0, "preconditions": {"uid": self.metadata["uid"]}}
+        with contextlib.suppress(urllib.error.HTTPError):
+            api(f"pods/{self.name}", "DELETE", options)
+
+    def report(self):
+        if self.reported == (self.is_ready, self.starts):
+            return
+        now = time.strftime("%FT%TZ", time.gmtime())
+        container = {key: self.container[key] for key in ("name", "image")}
+        container |= {"ready": self.is_ready, "restartCount": self.starts - 1, "state": {"running": {}}}
+        status = {
+            "phase": "Running",
+            "podIP": self.address,
+            "conditions": [{"type": "Ready", "status": str(self.is_ready), "lastTransitionTime": now}],
+            "containerStatuses": [container],
+        }
+        api(f"pods/{self.name}/status", "PATCH", {"status": status})
+        self.reported = (self.is_ready, self.starts)
+
+
+class IdlePod(Pod):
+    def step(self, is_deleted):
+        """Returns whether the pod is gone."""
+        if is_deleted:
+            self.delete()
+            return True
+        self.starts = 1
+        self.is_ready = not any((STATE / "unready" / name).exists() for name in (self.name, self.container["image"]))
+        self.report()
+        return False
+
+
+class RunningPod(Pod):
+    def __init__(self, item):
+        super().__init__(item)
+        self.network = f"pod{self.number}"
+        self.process, self.kill_at, self.start_due, self.sync_due = None, None, 0, 0
         net = self.network
         shell(
             f"ip netns add {net}; ip link add {net} type veth peer eth0 netns {net}; ip link set {net} master pods up;"
@@ -197,9 +246,7 @@ class Pod:
         self.is_ready = False
         if is_deleted and not is_running:
             shell(f"ip link delete {self.network}; ip netns delete {self.network}")
-            options = {"gracePeriodSeconds": 0, "preconditions": {"uid": self.metadata["uid"]}}
-            with contextlib.suppress(urllib.error.HTTPError):
-                api(f"pods/{self.name}", "DELETE", options)
+            self.delete()
             return True
         if not is_running:
             if time.monotonic() > self.start_due:
@@ -215,21 +262,6 @@ class Pod:
         self.report()
         return False
 
-    def report(self):
-        if self.reported == (self.is_ready, self.starts):
-            return
-        now = time.strftime("%FT%TZ", time.gmtime())
-        container = {key: self.container[key] for key in ("name", "image")}
-        container |= {"ready": self.is_ready, "restartCount": self.starts - 1, "state": {"running": {}}}
-        status = {
-            "phase": "Running",
-            "podIP": self.address,
-            "conditions": [{"type": "Ready", "status": str(self.is_ready), "lastTransitionTime": now}],
-            "containerStatuses": [container],
-        }
-        api(f"pods/{self.name}/status", "PATCH", {"status": status})
-        self.reported = (self.is_ready, self.starts)
-
 
 def dns_records(pods):
     for service in api("services")["items"]:
@@ -241,7 +273,8 @@ def dns_records(pods):
 
 
 def main():
-    pods, published = {}, ""
+    pods, published, provisioned = {}, "", set()
+    kind = IdlePod if os.environ.get("IDLE_PODS") == "1" else RunningPod
     dns = subprocess.Popen(
         "dnsmasq -k -C /dev/null --no-resolv --no-hosts -H /run/names -a 10.90.0.1 -z --user=root --pid-file"
         " --local=/#/".split()
@@ -249,12 +282,11 @@ def main():
     while True:
         time.sleep(0.5)
         try:
+            provision(provisioned)
             items = {item["metadata"]["uid"]: item for item in api("pods")["items"]}
             for uid, item in items.items():
-                if "nodeName" not in item["spec"] and is_schedulable(item["spec"]):
-                    name = item["metadata"]["name"]
-                    api(f"pods/{name}/binding", "POST", {"metadata": {"name": name}, "target": {"name": "host"}})
-                    pods[uid] = Pod(item)
+                if "nodeName" in item["spec"] and uid not in pods:
+                    pods[uid] = kind(item)
             if (records := "".join(dns_records(pods.values()))) != published:
                 Path("/run/names").write_text(published := records)
                 dns.send_signal(signal.SIGHUP)

@@ -4,43 +4,17 @@ import contextlib
 import http.client
 import itertools
 import json
-import os
-import shlex
 import ssl
 import subprocess
 import sys
 import threading
 import time
 import unittest
-from pathlib import Path
 
-PROGRAM, STATE = sys.argv.pop(1), Path(sys.argv.pop(1))
-CHART = Path("configs/helm/swarmoracle").resolve()
+from cluster import FAILURES, STATE, add_host, choose, commands, eventually, pods, run
+
 SERVICE = "swarmoracle.default.svc"
 SWARMS = ["main", "orders"]
-FAILURES = (OSError, http.client.HTTPException, AssertionError)
-
-
-def eventually(probe):
-    deadline = time.monotonic() + 300
-    while True:
-        try:
-            return probe()
-        except FAILURES:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.5)
-
-
-def run(line, text=None):
-    words = [PROGRAM if word == "swarmoracle" and index == 0 else word for index, word in enumerate(shlex.split(line))]
-    done = subprocess.run(words, cwd=STATE, input=text, capture_output=True, text=True, timeout=900)
-    assert done.returncode == 0, f"{line}: {done.stdout}{done.stderr}"
-    return done.stdout
-
-
-def pods():
-    return {item["metadata"]["name"]: item for item in json.loads(run("kubectl get pods -o json"))["items"]}
 
 
 def host(number):
@@ -49,7 +23,9 @@ def host(number):
 
 class Release(unittest.TestCase):
     def setUp(self):
-        os.environ["XDG_CONFIG_HOME"] = os.environ["XDG_CACHE_HOME"] = str(STATE)
+        add_host("control-plane", is_tainted=True)
+        for number in range(6):
+            add_host(f"worker-{number}")
         self.writers, self.written = [], []
         self.addCleanup(self.show_logs_of_failure)
         self.has_passed = False
@@ -100,10 +76,6 @@ class Release(unittest.TestCase):
             stop.set()
             thread.join()
 
-    def upgrade(self, options):
-        run(f"helm upgrade swarmoracle {CHART} --reset-then-reuse-values {options} --wait --timeout 10m")
-        run("kubectl rollout status statefulset/swarmoracle --timeout 10m")
-
     def members(self):
         members = json.loads(run("swarmoracle member list -o json"))["members"]
         return sorted(member["name"] for member in members if member["role"] not in (None, "removed"))
@@ -116,15 +88,13 @@ class Release(unittest.TestCase):
 
     def install(self):
         run("kubectl label namespace default pod-security.kubernetes.io/enforce=restricted")
-        run("swarmoracle cluster plan --helm swarmoracle")
-        run(
-            f"helm install swarmoracle {CHART} --values plan/values.json --set image=swarmoracle:1"
-            " --set backups.everySeconds=30 --wait --timeout 10m"
-        )
+        plan, install = commands("Install").replace("IMAGE", "swarmoracle:1").split("\n", 1)
+        run(plan)
+        choose("backups: {everySeconds: 30}")
+        run(install)
         self.tls = ssl.create_default_context(cafile=STATE / "plan/ca.crt")
         run(f"swarmoracle context add swarmoracle --dir plan --api https://{SERVICE}:8001")
         eventually(lambda: run("swarmoracle member changes"))
-        run(f"swarmoracle settings backupRecipients {run('swarmoracle backup key plan/backup.secret')}")
 
     def register(self, swarm):
         # Each agent has a space of its own, so the memories are placed on different pods.
@@ -133,10 +103,9 @@ class Release(unittest.TestCase):
         self.writers.append((swarm, (STATE / f"{name}.token").read_text().strip()))
 
     def renew_certificate(self):
-        run(f"swarmoracle cluster credentials '*.{host(0).split('.', 1)[1]}' {SERVICE} --dir plan --to renewed")
         before = {name: pod["metadata"]["uid"] for name, pod in pods().items()}
-        self.upgrade("--set-file tls.certificate=renewed/api.crt --set-file tls.privateKey=renewed/api.key")
-        renewed = (STATE / "renewed/api.crt").read_text()
+        run(commands("Renew the certificate"))
+        renewed = json.loads((STATE / "plan/values.json").read_text())["tls"]["certificate"]
         for number in range(len(before)):
             eventually(lambda n=number: self.assertIn(ssl.get_server_certificate((host(n), 8001)), renewed))
         self.assertEqual({name: pod["metadata"]["uid"] for name, pod in pods().items()}, before)
@@ -150,9 +119,9 @@ class Release(unittest.TestCase):
                 self.register(swarm)
         with self.load():
             with self.step("upgrade"):
-                self.upgrade("--set image=swarmoracle:2")
+                run(commands("Upgrade").replace("NEW_IMAGE", "swarmoracle:2"))
             with self.step("scale to six"):
-                self.upgrade("--set replicas=6")
+                run(commands("Add nodes"))
                 self.assertEqual(self.members(), names)
                 run("swarmoracle swarm hosts orders --add swarmoracle-4")
             with self.step("renew the certificate"):
@@ -166,11 +135,9 @@ class Release(unittest.TestCase):
                 run("kubectl wait --for=condition=Ready pods --all --timeout 10m")
                 self.assertEqual(self.members(), names)
             with self.step("scale to four"):
-                for name in reversed(names[4:]):
-                    run(f"swarmoracle member drain {name}")
-                    run(f"swarmoracle member remove {name}")
-                self.upgrade("--set replicas=4")
-                run("kubectl delete pvc data-swarmoracle-4 data-swarmoracle-5")
+                removal = commands("Remove nodes")
+                run(removal)
+                run(removal.replace("n=5", "n=4"))
                 self.assertEqual(self.members(), names[:4])
         with self.step(f"read {len(self.written)} writes back"):
             self.assertGreater(len(self.written), 200)

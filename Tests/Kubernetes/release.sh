@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Builds the image, and runs release.py against Kubernetes' own API server and controllers.
-# kubelet.py stands in for the scheduler, the kubelet and DNS.
+# Builds the image, and runs release.py against Kubernetes' own API server, scheduler and
+# controllers. kubelet.py stands in for the kubelet, a volume provisioner and DNS.
 #
 #   Tests/Kubernetes/release.sh EXECUTABLE PACKAGE [UNITTEST_ARGUMENT...]
 #
@@ -8,12 +8,8 @@
 source "$(dirname "${BASH_SOURCE[0]}")/../steps.sh"
 source Tests/Kubernetes/tools.sh
 
-if [ "$(id -u)" -ne 0 ] || ! unshare --net --mount --pid --fork true; then
-  echo 'not tried here: it needs root, and namespaces'
-  exit 77
-fi
-install_tools cluster kubernetes-server kubernetes-client etcd
-needs buildah debootstrap dnsmasq-base iproute2
+install_control_plane
+needs buildah debootstrap
 
 export BUILDAH_ISOLATION=chroot BUILDAH_FORMAT=docker
 export CONTAINERS_STORAGE_CONF="$work/storage.conf" CONTAINERS_CONF="$work/containers.conf"
@@ -40,6 +36,5 @@ step 'the image' unshare --mount bash -ec '
   buildah build --pull-never --tag swarmoracle:1 --tag swarmoracle:2 "$2"' \
   - "$base.tar" "$work/context"
 
-unshare --net --mount --pid --fork --kill-child --mount-proc \
-  Tests/Kubernetes/control-plane.sh "$work/state" \
+in_control_plane "$work/state" \
   python3 Tests/Kubernetes/release.py "$program" "$work/state" --verbose "${@:3}"

@@ -5,7 +5,7 @@ image: ""
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Raising it adds nodes. Drain and remove the highest pods before you lower it.
+# Raising it adds nodes. The chart refuses to lower it until `member remove` has removed them.
 replicas: 4
 
 resources:
@@ -26,12 +26,17 @@ backups:
   existingClaim: ""
   everySeconds: 300
   keepDays: 7
+  # In addition to the cluster's setting backupRecipients.
   recipients: []
 
-# What the scheduler does if it cannot spread the pods evenly: DoNotSchedule or ScheduleAnyway.
 spreading:
+  # DoNotSchedule leaves a pod pending rather than fill the zones unevenly.
   zones: ScheduleAnyway
+  # One pod on each host. ScheduleAnyway lets pods share a host, as in a test cluster.
   hosts: DoNotSchedule
+# Pass --set skipPodChecks=true to one command to upgrade whatever the state of the pods.
+skipPodChecks: false
+
 # OpenShift assigns its own IDs: set runAsUser, runAsGroup and fsGroup to null there.
 podSecurityContext:
   runAsNonRoot: true
@@ -68,7 +73,7 @@ tls:
 # A claim with POD.tar for each initial member, if the archives are too large for a secret.
 foundersClaim: ""
 
-# `swarmoracle cluster plan --helm` writes these, the certificate and the recipients to values.json.
+# `swarmoracle cluster plan --helm` writes these and the certificate to values.json.
 release: ""
 clusterDomain: cluster.local
 founders: {}

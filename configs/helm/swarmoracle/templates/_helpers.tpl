@@ -34,19 +34,3 @@ resources:
   requests:
     storage: {{ quote .size }}
 {{- end }}
-
-{{/* Refuses values with which the pods would start, but form no cluster. */}}
-{{- define "swarmoracle.check" -}}
-{{- $release := printf "%s.%s" .Release.Name .Release.Namespace }}
-{{- if not .Values.founders }}
-{{- fail (printf "run 'swarmoracle cluster plan --helm %s', and pass --values plan/values.json" $release) }}
-{{- end }}
-{{- if ne .Values.release $release }}
-{{- fail (printf "the values were planned with --helm %s, but this release is %s" .Values.release $release) }}
-{{- end }}
-{{- range $pod, $founder := .Values.founders }}
-{{- if not (or $founder.archive $.Values.foundersClaim) }}
-{{- fail (printf "the archive of %s is too large for a secret; set foundersClaim" $pod) }}
-{{- end }}
-{{- end }}
-{{- end }}

@@ -1,4 +1,3 @@
-{{- include "swarmoracle.check" . -}}
 apiVersion: v1
 kind: Secret
 metadata:
