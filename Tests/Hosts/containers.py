@@ -8,6 +8,7 @@ import glob
 import itertools
 import json
 import os
+import re
 import shutil
 import signal
 import ssl
@@ -314,32 +315,38 @@ def kubernetes(names):
 
     name, pods, variables = spec("StatefulSet")
     service, domain = pods["serviceName"], "default.svc.cluster.local"
-    founders = f"{work}/secret"
+    founders, plan = f"{work}/secret", f"{work}/manifest/plan"
     os.makedirs(founders)
+    os.makedirs(f"{work}/manifest")
     mounts = [mount for mount in pods["template"]["spec"]["containers"][0]["volumeMounts"]
               if mount["name"] == "founders"]
-    mounts = [mount for mount in mounts if mount.get("subPath") != "group.invitation"]
-    assert all(mount["subPathExpr"].startswith("$(POD).") for mount in mounts), mounts
+
+    def follow(title):
+        """Runs the reference's commands up to the first for kubectl, and puts its files into the secret."""
+        page = open("docs/reference/containers.md").read()
+        script, secret = re.search(f"# {title}\n.*?```sh\n(.*?)kubectl create secret(.*?)```", page, re.S).groups()
+        run("env", "-C", f"{work}/manifest", "bash", "-ec", script)
+        for key, file in re.findall(r"(?:([\w.-]+\.(?:tar|key))=)?(plan/[\w./-]+)", secret):
+            shutil.copy(f"{work}/manifest/{file}", f"{founders}/{key or os.path.basename(file)}")
+        own(founders)
 
     def pod(index):
+        entries = [(mount.get("subPath") or mount["subPathExpr"].replace("$(POD)", f"{name}-{index}"),
+                    mount["mountPath"]) for mount in mounts]
+        assert all(key.startswith((f"{name}-{index}.", "group.")) for key, _ in entries), entries
         volumes = [(f"{work}/{name}-{index}", "/var/lib/swarmoracle")] + [
-            (f"{founders}/{mount['subPathExpr'].replace('$(POD)', f'{name}-{index}')}", mount["mountPath"])
-            for mount in mounts]
-        return Container(f"{name}-{index}", volumes, variables, f"10.90.0.{20 + index}")
+            (f"{founders}/{key}", place) for key, place in entries if os.path.exists(f"{founders}/{key}")]
+        return Container(f"{name}-{index}", volumes, variables, f"10.90.0.{20 + index}", plan)
 
     def publish():
         names.tell(
             [(f"{node.name}.{service}.{domain}", node.address) for node in nodes]
             + [(f"{service}.{domain}", node.address) for node in nodes]
+            + [(f"{name}-proxy.{domain}", "10.90.0.1")]
             + [(f"{name}.{domain}", node.address) for node in nodes if node.get("/ready")])
 
-    hosts = [f"{name}-{index}" for index in range(pods["replicas"])]
-    run("swarmoracle", "cluster", "plan", "--by-name", "--archives", "--dir", f"{work}/plan",
-        *[f"{host}.{service}" for host in hosts])
-    for index, host in enumerate(hosts):
-        shutil.copy(f"{work}/plan/node-{index + 1}.tar", f"{founders}/{host}.tar")
-    nodes = [pod(index) for index in range(len(hosts))]
-    own(founders)
+    follow("A plain Kubernetes manifest")
+    nodes = [pod(index) for index in range(pods["replicas"])]
     publish()
     for node in nodes:
         node.start()
@@ -348,7 +355,7 @@ def kubernetes(names):
     subprocess.Popen(
         ["haproxy", "-f", "configs/containers/haproxy.cfg"], env={**os.environ, "NODES": nodes_name},
         stdout=open(f"{work}/proxy.log", "a"), stderr=subprocess.STDOUT)
-    agent = Agent("http://127.0.0.1:8080")
+    agent = Agent(f"https://{name}-proxy:8080", plan)
     until("kubernetes: pods find each other by name, and agree", agent.register)
     until("kubernetes: all have the same", lambda: have_the_same(nodes))
 
@@ -381,15 +388,24 @@ def kubernetes(names):
     until("kubernetes: as one of three that agree", agent.ask)
     nodes[3].start()
 
-    ticket = run("swarmoracle", "node", "ticket", "--api", "http://127.0.0.1:8080", "--token-file",
-                 f"{work}/plan/operator.token")
-    with open(f"{founders}/{name}-{len(nodes)}.ticket", "w") as file:
-        file.write(ticket)
+    os.environ["XDG_CONFIG_HOME"] = f"{work}/manifest"
+    run("swarmoracle", "context", "add", name, "--dir", plan, "--api", agent.api)
+    follow("Add nodes to the manifest")
     nodes.append(pod(len(nodes)))
-    own(founders)
     publish()
     nodes[-1].start()
-    until("kubernetes: a fifth joins with a ticket", lambda: have_the_same(nodes))
+    until("kubernetes: a fifth joins with the group invitation", lambda: have_the_same(nodes))
+
+    for node in nodes:
+        directory = f"{work}/{node.name}/node"
+        assert not os.path.exists(f"{work}/{node.name}/master-keys"), f"{node.name} stores its master key"
+        assert json.load(open(f"{directory}/node.json"))["backup"]["directory"] == "backups"
+        assert f"DNS:{name}-proxy" in run("openssl", "x509", "-in", f"{directory}/api.crt", "-noout", "-text")
+        assert subprocess.run(["grep", "-rqaF", "Which number follows", directory]).returncode == 1
+    stranger = ["swarmoracle", "agent", "list", "--api", agent.api, "--ca-file", f"{plan}/ca.crt"]
+    refusal = subprocess.run(stranger, capture_output=True, text=True, env={"PATH": os.environ["PATH"]})
+    assert "returned 401" in refusal.stderr, refusal
+    print("passed: kubernetes: every pod has TLS, tokens, encryption and a backup schedule")
 
 
 names = Names()

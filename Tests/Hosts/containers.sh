@@ -41,4 +41,5 @@ options ndots:5 timeout:1
 RESOLV
 mount --bind /run/resolv.conf "$(realpath /etc/resolv.conf)"
 ip address add 10.90.0.1/24 dev bridge
+"$TOOLS/python" Tests/Hosts/descriptors.py "$work"
 "$TOOLS/python" Tests/Hosts/containers.py "$work"

@@ -1,6 +1,6 @@
-# Four nodes with plain HTTP, behind a load balancer at swarmoracle-proxy:8080.
+# Four nodes, each on a host of its own, behind a load balancer at https://swarmoracle-proxy:8080.
 # docs/reference/containers.md lists the prerequisites: the image, the secret with the initial
-# members, and the proxy configuration. For TLS and encryption, use the chart in configs/helm.
+# members, and the proxy configuration. TLS, tokens, encryption and backups come with the secret.
 apiVersion: v1
 kind: Service
 metadata:
@@ -60,10 +60,20 @@ spec:
         fsGroup: 997
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      # One pod on each host, because any of them can become a validator. For a test cluster with
+      # fewer hosts, delete `affinity`.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels:
+                  app: swarmoracle
       topologySpreadConstraints:
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
+          nodeTaintsPolicy: Honor
           labelSelector:
             matchLabels:
               app: swarmoracle
@@ -85,16 +95,16 @@ spec:
           # Rollouts and the disruption budget wait until a new pod has caught up, however long that
           # takes. As a readiness probe, it would take every pod out of service in a partition.
           startupProbe:
-            httpGet: {path: "/ready?safe=1", port: agents}
+            httpGet: {path: "/ready?safe=1", port: agents, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 3
             failureThreshold: 2147483647
           readinessProbe:
-            httpGet: {path: /ready, port: agents}
+            httpGet: {path: /ready, port: agents, scheme: HTTPS}
             periodSeconds: 2
             timeoutSeconds: 3
           livenessProbe:
-            httpGet: {path: /health, port: agents}
+            httpGet: {path: /health, port: agents, scheme: HTTPS}
             periodSeconds: 10
             timeoutSeconds: 3
             failureThreshold: 6
@@ -110,8 +120,9 @@ spec:
             # Only this pod's entries of the secret: a pod with all the keys is a quorum. An entry
             # that does not exist appears as an empty directory.
             - {name: founders, mountPath: /run/founders/own.tar, subPathExpr: $(POD).tar, readOnly: true}
-            - {name: founders, mountPath: /run/founders/own.ticket, subPathExpr: $(POD).ticket, readOnly: true}
+            - {name: founders, mountPath: /run/founders/own.key, subPathExpr: $(POD).key, readOnly: true}
             - {name: founders, mountPath: /run/founders/group.invitation, subPath: group.invitation, readOnly: true}
+            - {name: founders, mountPath: /run/founders/group.key, subPath: group.key, readOnly: true}
             - {name: tmp, mountPath: /tmp}
       volumes:
         - name: founders
@@ -151,6 +162,13 @@ spec:
       labels:
         app: swarmoracle-proxy
     spec:
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app: swarmoracle-proxy
       securityContext:
         runAsNonRoot: true
         runAsUser: 99
@@ -158,6 +176,9 @@ spec:
       containers:
         - name: haproxy
           image: haproxy:2.6
+          # -n is maxconn, sized for the memory limit. Without it HAProxy sizes its tables by the
+          # descriptor limit, which some runtimes set to a billion.
+          args: [-n, "4096", -f, /usr/local/etc/haproxy/haproxy.cfg]
           env:
             - name: NAMESPACE
               valueFrom:
