@@ -34,6 +34,8 @@ as_node() { runuser -u swarmoracle -- swarmoracle "$@"; }
 systemd-analyze verify swarmoracle@n1.service
 passed "the unit, $(systemd-analyze security --no-pager swarmoracle@n1 | tail -1 | tr -s ' ')"
 
+/repository/Tests/Service/features.sh
+
 swarmoracle cluster plan 127.0.0.1 --dir /root/plan >/dev/null
 mv /root/plan/node-1 "$directory/n1"
 chown -R swarmoracle: "$directory/n1"
