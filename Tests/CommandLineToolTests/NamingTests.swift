@@ -64,7 +64,10 @@ private let second = "aaaa2222-0000-7000-8000-000000000002"
     #expect(node.calls.isEmpty)
   }
 
-  @Test(arguments: ["memory forget --tag a --swarm=", "kv delete a --dir=", "kv delete a --api="])
+  @Test(arguments: [
+    "memory forget --tag a --swarm=", "kv delete a --dir=", "kv delete a --api=",
+    "swarm hosts lab --remove=",
+  ])
   func `of a target must not be empty`(line: String) {
     let result = node.run(line)
     #expect(result.status == 64 && result.errors.contains("is empty"), "\(result)")

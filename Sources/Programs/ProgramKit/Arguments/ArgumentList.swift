@@ -13,8 +13,8 @@ package struct UsageError: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// The arguments of one command, validated against its declared options.
 package struct ArgumentList: Sendable {
-  /// The options that say where a command acts. An unset shell variable must not redirect it.
-  private static let targetOptions: Set = ["api", "context", "dir", "swarm"]
+  /// The options that name what a command acts on. An unset shell variable is no such name.
+  private static let targetOptions: Set = ["api", "context", "dir", "remove", "swarm"]
 
   /// The positional arguments, in order.
   package private(set) var positional: [String] = []
