@@ -233,7 +233,8 @@ class Memories(Case):
                 self.assertEqual(sorted(one.text for one in found), wanted.split())
         for metadata in {"AND": []}, {"$or": [{}]}, {"NOT": {}}, {"user": {"contains": ""}}, {"OR": [{"a": 1}] * 17}:
             self.assertRaises(SwarmOracleError, memories.forget_where, metadata=metadata)
-        self.assertRaisesRegex(SwarmOracleError, "metadata.user", memories.forget_where, metadata={"user": {"ne": None}})
+        with self.assertRaisesRegex(SwarmOracleError, "metadata.user"):
+            memories.forget_where(metadata={"user": {"ne": None}})
         self.assertEqual(memories.forget_where(metadata={"$or": [{"year": 1}, {"year": 2}]}).forgotten, 2)
 
 
