@@ -268,7 +268,8 @@ enum AgentCommands {
         "agent resolve $QUESTION lead --token-file judge.token",
         "the right answer"),
       Subcommand.Example(
-        "agent resolve $QUESTION feathers --replaces lead --token-file judge.token", "a correction"),
+        "agent resolve $QUESTION feathers --replaces lead --token-file judge.token",
+        "a correction"),
     ]
   ) { arguments, console in
     let question = try wholeQuestionID(arguments.argument(0, "QUESTION"))
