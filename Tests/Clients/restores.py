@@ -232,9 +232,9 @@ class Protection(RestoreCase):
     def test_a_missing_swarm_or_memory_gives_status_1(self):
         self.start("1")
         self.write(self.register("main"), "final")
-        self.tool("settings backupRecipients none")
+        self.tool("settings backupRecipients none --dir swarm")
         self.tool("backup create swarm/node-1 --to plain --allow-incomplete")
-        self.tool(f"settings backupRecipients {self.tool('backup key swarm/backup.secret').strip()}")
+        self.tool(f"settings backupRecipients {self.tool('backup key swarm/backup.secret').strip()} --dir swarm")
         self.create("orders")
         self.tool("backup create swarm/node-1 --swarm main --to main")
         for archives, finding in ("plain", "content of 1 memories"), ("main", "missing: the swarm orders"):

@@ -3,6 +3,7 @@
 Every command is one that `cluster plan` prints or the manual shows, and none has an option for protection.
 """
 
+import contextlib
 import json
 import os
 import re
@@ -104,8 +105,10 @@ class Disaster(unittest.TestCase):
         files = [file for file in directory.glob(pattern) if file.is_file()]
         self.assertTrue(files, directory)
         for file in files:
-            content = file.read_bytes()
-            self.assertFalse(MEMORY.encode() in content or VALUE.encode() in content, file)
+            # A running node deletes files.
+            with contextlib.suppress(FileNotFoundError):
+                content = file.read_bytes()
+                self.assertFalse(MEMORY.encode() in content or VALUE.encode() in content, file)
 
     def assert_protected(self, plan, hosts):
         context = ssl.create_default_context(cafile=HOME / plan / "ca.crt")
