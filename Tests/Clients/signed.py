@@ -216,6 +216,12 @@ class Questions(Case):
         self.admin.panels.delete("swarm")
         self.assertEqual(successor.panels.put("swarm", members=members).owner, successor.agents.me().id)
 
+    def test_a_signed_registration_can_list_memory_or_state(self):
+        keeper = self.agent("keeper", capabilities=["state"])
+        self.assertEqual(keeper.agents.me().capabilities, ["state"])
+        keeper.keys.put("mode", "safe")
+        self.refused("forbidden", keeper.memories.recall, "mode")
+
     def test_a_token_alone_signs_nothing(self):
         writes = (self.asker, ["agent", "ask", QUESTION]), (self.admin, ["agent", "register", "--name", "forged"])
         for client, words in writes:

@@ -147,6 +147,13 @@ class Embedded(Case):
         with self.assertRaises(swarmoracle.SwarmOracleError):
             self.agents[0].questions.ask("Is a minority final?", consistency="final", timeout=1)
 
+    def test_a_session_that_may_only_answer_works_without_its_lock(self):
+        session = self.cluster.client(self.agents[0].sessions.create(capabilities=["answer"]).token)
+        with self.assertNoLogs("swarmoracle", "WARNING"), session.serve(lambda _: "a", background=True):
+            question = self.ask(1, rounds=0, respondents=self.respondents[:1], minimum_answers=1)
+            self.assertEqual(self.asker.outcome(question, timeout=SECONDS).winner, "a")
+        self.assertEqual(self.locks(), [])
+
     def test_functions_that_raise_or_return_nonsense_pass(self):
         functions = [mock.Mock(side_effect=results) for results in ([OSError(), "a"], ["z"] * 3, KeyError)]
         with self.assertLogs("swarmoracle.worker"):

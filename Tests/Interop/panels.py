@@ -221,7 +221,7 @@ class Mocks(Case):
         (self.work / "panel.json").write_text(json.dumps({"keyVariable": "NAMED", "agents": [{"model": "alpha"}]}))
         env = os.environ | {"NAMED": "secret"}
         panel = self.up(self.work / "panel.json", "--openai-url", self.models.url, env=env)
-        refusal = panel.run("panel", "up", "--openai-url", other.url, env=env, status=2)
+        refusal = panel.run("panel", "up", "--openai-url", other.url, env=env, status=64)
         self.assertIn("names a key for the earlier server", refusal.stderr)
         self.assertEqual(other.requests, [])
 

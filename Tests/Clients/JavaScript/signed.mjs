@@ -164,6 +164,11 @@ function keyTests() {
     await assert.rejects(changed({ chain: "00".repeat(32) }).agents.me(), /key file is damaged/);
   });
 
+  test("a registration can list memory and state", async () => {
+    const { id } = await admin.agents.register("Keeper", { capabilities: ["memory", "state"] });
+    assert.deepEqual((await asker.agents.get(id)).capabilities, ["memory", "state"]);
+  });
+
   test("a custodial agent asks with its token until it is revoked", async () => {
     const body = { name: "Custodial", capabilities: ["ask"], custodial: true };
     const agent = await admin.call("POST", "/v1/agents/register", { body });

@@ -51,12 +51,14 @@ struct SavedPanelOptions {
 
   /// Rejects a new URL that would take along a key which the saved file names for the old one.
   private static func checkKeys(in path: String, before: ArgumentList, after: ArgumentList) throws {
+    let named: ModelKey? =
+      after.value("key-variable").map { .variable($0) } ?? after.value("key-file").map { .file($0) }
     let oldEntries = try ModelRun.file(before, at: path).entries
     let movesKey = try zip(oldEntries, ModelRun.file(after, at: path).entries).contains {
       old, new in
-      old.key != .standard && old.key == new.key && old.address != new.address
+      ![.standard, named].contains(new.key) && old.key == new.key && old.address != new.address
     }
-    guard movesKey, !keySources.contains(where: after.has) else { return }
+    guard movesKey else { return }
     throw UsageError(
       "\(path) names a key for the earlier server; to send it to the new one, repeat the command"
         + " with the file: panel up \(ShellText.quoted(path)) --openai-url URL")
