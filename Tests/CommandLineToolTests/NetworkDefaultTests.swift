@@ -97,7 +97,7 @@ import Testing
 
   /// The lines of `doctor` from the network check to the next one.
   private func networkFindings() throws -> String {
-    let output = tool.transcript("doctor", "--dir", first).output
+    let output = tool.transcript("doctor", first).output
     let start = try #require(output.firstRange(of: "network"), "\(output)")
     return String(output[start.lowerBound...]).split(whereSeparator: \.isWhitespace)
       .joined(separator: " ")

@@ -261,7 +261,8 @@ def compose(names):
     until("compose: with the fourth they agree", agent.register)
     until("compose: all have the same", lambda: have_the_same(nodes))
     stranger = ["swarmoracle", "agent", "list", "--api", agent.api, "--ca-file", f"{project.plan}/ca.crt"]
-    assert "returned 401" in subprocess.run(stranger, capture_output=True, text=True).stderr
+    until("compose: a stranger cannot read",
+          lambda: "reads require authentication" in subprocess.run(stranger, capture_output=True, text=True).stderr)
 
     project.operate("member add 10.90.0.15 --to invitation/own.invitation")
     project.add("invited").start()

@@ -374,6 +374,7 @@ class Exposure(FleetCase):
         self.tool("cluster plan --insecure --listen 0.0.0.0 h1.nodes.example")
         shutil.move(self.home / "plan/node-1", self.home / "h1/node")
         self.start(1)
+        self.wait_until_safe(1)
         self.tool("context add test --dir plan")
         self.register()
         kill(1)
@@ -395,7 +396,7 @@ class Exposure(FleetCase):
         paths = ("/health", "/ready", "/v1/questions", "/v1/ws", "/graphql", "/mcp", "/v1/swarms/other/questions")
         self.assertEqual([self.status(1, path) for path in paths], [200, 503, 403, 403, 403, 403, 403])
         self.assertIn(remedy, self.tool("agent list --api http://192.0.2.1:8001", 2, status=1))
-        self.assertIn(remedy, self.tool("doctor --dir node", 1, status=1))
+        self.assertIn(remedy, self.tool("doctor node", 1, status=1))
         self.assertIn(remedy, self.log(1))
         self.tool("agent list --api 127.0.0.1:8001", 1)
         self.assertIn("--access closed", self.tool("operator rotate-token", status=64))
@@ -403,7 +404,7 @@ class Exposure(FleetCase):
         self.wait_until_safe(1)
         self.remember(1)
         self.assertEqual(self.status(1, "/v1/questions"), 401)
-        self.assertIn("in plain text", self.tool("doctor --dir node", 1, status=1))
+        self.assertIn("in plain text", self.tool("doctor node", 1, status=1))
         self.assertIn("cluster credentials --new-ca", self.tool("member add h2.nodes.example", status=64))
         self.tool("member add h2.nodes.example --insecure")
         self.assertIn("at http://", self.tool("node join ../h2.nodes.example.invitation --dir node", 2))
@@ -446,7 +447,7 @@ class Parties(FleetCase):
             [line] = [line for line in steps if line.removeprefix("swarmoracle ").startswith(start)]
             line = line.replace("sot1_…", "$TOKEN").replace(" &", " >a/node.log 2>&1 &" if line[-1] == "&" else " &")
             if start.startswith("export"):
-                line += "; env"
+                line += "\nenv"
             done = subprocess.run([*on(host), "bash", "-ec", line], cwd=self.home / f"h{host}", text=True,
                                   env=os.environ | variables, capture_output=True)
             self.assertEqual(done.returncode, 0, f"{line}: {done.stdout}{done.stderr}")
