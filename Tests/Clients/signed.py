@@ -219,7 +219,7 @@ class Questions(Case):
     def test_a_signed_registration_can_list_memory_or_state(self):
         keeper = self.agent("keeper", capabilities=["state"])
         self.assertEqual(keeper.agents.me().capabilities, ["state"])
-        keeper.keys.put("mode", "safe")
+        keeper.keys.put("mode", value="safe")
         self.refused("forbidden", keeper.memories.recall, "mode")
 
     def test_a_token_alone_signs_nothing(self):
