@@ -148,6 +148,17 @@ struct NewcomerTests {
     #expect(try crowd.decision().estimate?.median == RoundedNumber(version == 10 ? 1 : 500_001))
   }
 
+  @Test(arguments: [1, 2, 3, 5] as [UInt64])
+  func `new names move neither the median nor the trimmed mean`(experts: UInt64) throws {
+    var crowd = try Crowd(experts: experts)
+    try crowd.ask(.decimal)
+    try crowd.answer("900", by: crowd.newcomers)
+    try crowd.answer("5", by: crowd.experts)
+    try crowd.timeOut()
+    let estimate = try #require(crowd.decision().estimate)
+    #expect(estimate.median == RoundedNumber(5) && estimate.trimmedMean == RoundedNumber(5))
+  }
+
   @Test func `new names that join a debate do not decide it`() throws {
     var crowd = try Crowd()
     try crowd.ask { $0.rounds = 1 }

@@ -78,7 +78,8 @@ extension OutcomeInput {
       result.estimate = NumericEstimate(
         grouped.scaledKeys.suffix(finalBallot.voters.count), in: terms.form,
         weights: finalBallot.vote.numericWeights(
-          of: finalBallot.voters, cap: cap, isBounded: isBounded))
+          of: finalBallot.voters, cap: cap, isBounded: isBounded),
+        isLimited: finalBallot.voters.map { protectsEstablished && !$0.isEstablished })
     }
     return result
   }
@@ -206,9 +207,16 @@ extension OutcomeInput {
 extension NumericEstimate {
   /// Estimates from weighted answers; `nil` without any number. If answers use different units,
   /// only those in the unit with the most weight count. O(n log n).
-  fileprivate init?(_ answers: ArraySlice<AnswerKey>, in form: AnswerFormat, weights: [Int64]) {
-    let samples = zip(answers, weights).compactMap { answer, weight in
-      form.number(of: answer).map { (number: $0, unit: answer.unit, weight: max(weight, 1)) }
+  ///
+  /// The mean leaves out a fifth of the weight at each end, or that of the answers that are
+  /// `isLimited` if it is more, so that these cannot move it beyond the others.
+  fileprivate init?(
+    _ answers: ArraySlice<AnswerKey>, in form: AnswerFormat, weights: [Int64], isLimited: [Bool]
+  ) {
+    let samples = answers.enumerated().compactMap { index, answer in
+      form.number(of: answer).map {
+        (number: $0, unit: answer.unit, weight: max(weights[index], 1), isLimited: isLimited[index])
+      }
     }
     var units = ChunkedMap<UInt32, Int64>()
     for answer in samples {
@@ -231,11 +239,15 @@ extension NumericEstimate {
       }
       return (sorted[index].number, sorted[sum * 4 == total * quarters ? index + 1 : index].number)
     }
+    let limited: Int64 = sorted.reduce(0) { $0 + ($1.isLimited ? $1.weight : 0) }
+    // Times five, like the weights below. With half of the weight, nothing would be left.
+    let trimmed = 2 * limited < total ? max(total, 5 * limited) : total
     var position: Int64 = 0
     var inner: [(number: RoundedNumber, weight: Int64)] = []
     for sample in sorted where form.readsWholeAnswer {
-      // The part of its weight between the first and the last fifth, times five.
-      let weight = min(5 * (position + sample.weight), 4 * total) - max(5 * position, total)
+      // The part of its weight between the trimmed ends, times five.
+      let end = min(5 * (position + sample.weight), 5 * total - trimmed)
+      let weight = end - max(5 * position, trimmed)
       if weight > 0 { inner.append((sample.number, weight)) }
       position += sample.weight
     }
