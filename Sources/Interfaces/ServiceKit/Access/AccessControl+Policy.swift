@@ -62,9 +62,11 @@ extension APIProblem {
     APIProblem(.forbidden, "the operator has suspended this agent")
   }
 
-  /// The error for access to another caller's key or lease.
+  /// The error for access to another caller's key while keys are owned.
   package static var notOwner: APIProblem {
     APIProblem(
-      .forbidden, "the key or lease belongs to another caller, and the keys setting is owned")
+      .forbidden,
+      "the key belongs to another caller, and the keys setting is owned; use another key, or have"
+        + " the operator run 'swarmoracle settings keys shared'")
   }
 }
