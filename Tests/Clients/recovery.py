@@ -119,8 +119,10 @@ class Survivors(RecoveryCase):
         body = {"text": "Does this survive?"}
         paths.append("/questions/" + self.call(agent, "POST", "/questions?consistency=local", body)["id"])
         self.tool("cluster down --dir new")
-        self.tool("backup create new/node-1 --to archives")
-        self.assertGreater(json.loads(self.tool("backup verify archives -o json"))["pendingOperations"], 0)
+        # The stopped node may be no replica of the memory.
+        self.tool("backup create new/node-1 --to archives --allow-incomplete")
+        report = json.loads(self.tool("backup verify archives --allow-incomplete -o json"))
+        self.assertGreater(report["pendingOperations"], 0)
         self.tool("swarm recover main --from new --dir again --apply")
         self.start("", "again")
         self.check(agent, paths)
