@@ -106,6 +106,12 @@ class Placement(ClusterCase):
         self.addCleanup(run, "kubectl delete configmap swarmoracle-proxy")
         self.check_that_the_fourth_pod_waits_for_a_fourth_host()
         run("kubectl rollout status deployment/swarmoracle-proxy")
+        # No node runs that could issue the invitation.
+        addition = commands("Add nodes to the manifest", REFERENCE).split("\n", 1)[1]
+        run(f"echo invitation >plan/group.invitation; {addition}")
+        entries = json.loads(run("kubectl get secret swarmoracle-founders -o json"))["data"]
+        founders = {f"{pod}.{kind}" for pod in FOUNDERS for kind in ("tar", "key")}
+        self.assertEqual(set(entries), founders | {"group.invitation", "group.key"})
 
     def test_further_pods_wait_for_hosts_and_can_be_withdrawn(self):
         self.add_workers(4)
