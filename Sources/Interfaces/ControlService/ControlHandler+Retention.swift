@@ -1,4 +1,5 @@
 internal import ControlCore
+internal import NodeCore
 internal import ServiceKit
 internal import SwarmBackend
 

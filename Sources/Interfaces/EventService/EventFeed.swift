@@ -2,6 +2,7 @@ internal import ControlService
 internal import ExecutionCore
 internal import FeedCore
 package import HandlerKit
+internal import Operations
 internal import Platform
 internal import Primitives
 package import QuestionService

@@ -2,6 +2,7 @@ internal import Archives
 internal import Configuration
 internal import ControlCore
 internal import Records
+internal import SnapshotCore
 
 /// The protection that archives record, which a restore keeps.
 extension ArchiveSet {

@@ -1,5 +1,6 @@
 internal import CoreKit
 internal import ControlCore
+internal import ServiceKit
 internal import SwarmBackend
 internal import AgentService
 internal import BFTCore

@@ -1,5 +1,6 @@
 internal import Archives
 internal import Configuration
+internal import ControlCore
 internal import Primitives
 internal import Records
 
