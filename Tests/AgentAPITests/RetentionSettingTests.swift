@@ -1,5 +1,6 @@
 import HTTPServer
 import JSONText
+import Records
 import ServiceKit
 import SwarmBackend
 import Testing
