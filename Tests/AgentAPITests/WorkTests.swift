@@ -135,7 +135,8 @@ struct NewcomerRouteTests {
     #expect(swarm.answer(id, "Lyon", by: 2).status == 409)
     #expect(swarm.answer(id, by: 0).status == 201)
     swarm.pass(milliseconds: 1_000)
-    #expect(swarm.http.get("/v1/questions/\(id)/consensus").json["answer"] == "Paris")
+    let outcome = swarm.http.get("/v1/questions/\(id)/consensus").json
+    #expect(outcome["settled"] == .bool(true) && outcome["winner"] == "Paris")
   }
 }
 
