@@ -13,7 +13,7 @@ from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, 
 from ._model import OMITTED, condition
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "confirmation-required", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
 
@@ -39,6 +39,10 @@ class ClaimLost(SwarmOracleError, kind="claim-lost"):
 
 class CollectionExists(SwarmOracleError, kind="collection-exists"):
     """The collection exists with a different policy."""
+
+
+class ConfirmationRequired(SwarmOracleError, kind="confirmation-required"):
+    """The change would remove data at once."""
 
 
 class CursorExpired(SwarmOracleError, kind="cursor-expired"):
@@ -588,7 +592,7 @@ class AgentRegistered(Model):
     description: str
     platform: str
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
-    capabilities: list[Literal["ask", "answer", "resolve"]]
+    capabilities: list[Literal["ask", "answer", "resolve", "memory", "state"]]
     read_only: bool | None
     exporter: bool | None
     erased: bool | None
@@ -637,7 +641,7 @@ class Agent(Model):
     description: str
     platform: str
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
-    capabilities: list[Literal["ask", "answer", "resolve"]]
+    capabilities: list[Literal["ask", "answer", "resolve", "memory", "state"]]
     read_only: bool | None
     exporter: bool | None
     erased: bool | None
@@ -680,7 +684,7 @@ class FinalAgent(Model):
     description: str
     platform: str
     specialties: list[Literal["factual", "predictive", "analytical", "creative"]]
-    capabilities: list[Literal["ask", "answer", "resolve"]]
+    capabilities: list[Literal["ask", "answer", "resolve", "memory", "state"]]
     read_only: bool | None
     exporter: bool | None
     erased: bool | None
@@ -799,7 +803,7 @@ class Session(Model):
     token: str
     """The bearer token, a JWT."""
     agent: str
-    capabilities: list[Literal["ask", "answer", "resolve"]]
+    capabilities: list[Literal["ask", "answer", "resolve", "memory", "state"]]
     expires_at: str
 
 
@@ -2036,7 +2040,7 @@ class Space(Model):
     label: str
     """Restricts replicas to nodes with this label, if any has it."""
     lifetime_seconds: int
-    """Default memory lifetime. 0 means unlimited, or 30 days for events."""
+    """Default memory lifetime. 0 means unlimited."""
     created_at: str
     holders: list[str]
     """The replicas: nodes that store the space's content and keys."""
@@ -2079,7 +2083,7 @@ class SpaceEntry(Model):
     label: str
     """Restricts replicas to nodes with this label, if any has it."""
     lifetime_seconds: int
-    """Default memory lifetime. 0 means unlimited, or 30 days for events."""
+    """Default memory lifetime. 0 means unlimited."""
     created_at: str
     holders: list[str]
     """The replicas: nodes that store the space's content and keys."""
@@ -2873,6 +2877,8 @@ class Settings(Model):
     settings: SettingsSettings
     closed_at_node: list[str] | None
     """The access restrictions that node.json or the access policy enforces on this node regardless."""
+    exposure: str | None
+    """Who can reach this node: loopback, network, or insecure if the operator chose to serve the network without tokens or TLS."""
     revision: int
     """The control plane revision that this read reflects."""
     consistency: Literal["linearizable", "local"]
@@ -3739,8 +3745,6 @@ class SwarmDetails(Model):
     hosts: list[SwarmHost]
     admin_token: str | None
     """Shown only once. Absent if the request supplied one."""
-    warning: str | None
-    """A default of the preset that creation could not apply."""
     desired_agents: int
     """The pool size that the autoscaler asks for."""
     scaled_at: str | None
@@ -3889,6 +3893,8 @@ class MemberPlan(Model):
     """The chains that the change affects, main first."""
     encrypted: bool
     """Whether any member is encrypted at rest."""
+    backups: bool
+    """Whether any member makes scheduled backups."""
     leaver_makes_backups: bool
 
     _shapes = {"seats": "MemberPlanSeat"}
@@ -4351,6 +4357,7 @@ __all__ = [
     "CollectionDefined",
     "CollectionExists",
     "CollectionList",
+    "ConfirmationRequired",
     "Conflict",
     "ConflictList",
     "ConsensusReachedEvent",
@@ -4657,7 +4664,7 @@ class AgentsResource(Resource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
-        capabilities: Sequence[Literal["ask", "answer", "resolve", "factual", "predictive", "analytical", "creative"]] | None = None,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "memory", "state", "factual", "predictive", "analytical", "creative"]] | None = None,
         api_key: str | None = None,
         read_only: bool | None = None,
         exporter: bool | None = None,
@@ -4673,7 +4680,7 @@ class AgentsResource(Resource):
         description: A description of what the agent does. Default: "".
         platform: The framework or platform that the agent runs on. Default: custom.
         specialties: The question categories that the agent claims expertise in. Default: [].
-        capabilities: The agent's permissions. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
+        capabilities: The agent's permissions. It has both memory and state, unless the list names one of them. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
         exporter: Whether it only reads, and reports as the exporter of its name. Needs the operator token.
@@ -4960,14 +4967,14 @@ class SessionsResource(Resource):
     def create(
         self,
         *,
-        capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "memory", "state"]] | None = None,
         seconds: int | None = None,
         audience: str | None = None,
         timeout: float | None = None,
     ) -> Session:
         """Creates a short-lived session token, optionally with fewer capabilities than the API key.
 
-        capabilities: The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase or share a space.
+        capabilities: The only things that the session may do, besides reading public data. Without a list, it has the agent's rights.
         seconds: The session's lifetime in seconds. Default: 3600.
         audience: Another swarm, for a read-only session over a peering that allows read.
         """
@@ -5058,8 +5065,8 @@ class QuestionsResource(Resource):
         rounds: The maximum number of debate rounds if answers disagree. Default: 0.
         reward: The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0.
         forfeit: The fraction of its stake that a wrong answer loses on resolution. Default: 0.
-        close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
-        limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
+        close_after_answers: Closes the question after this many answers; with limitNewcomers, once the established agents have answered too, or minimumAnswers of them. Also caps minimumAnswers.
+        limit_newcomers: Keeps agents without a track record from outvoting established ones. By default, true if registration is open and any agent may answer.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
         tags: Tags by which lists can be filtered, such as the name of a job.
         metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
@@ -5758,7 +5765,7 @@ class RecordsResource(Resource):
         key: str,
         *,
         priority: int | None = None,
-        context: str | None = None,
+        context: str = OMITTED,
         consistency: Literal["local", "quorum", "final"] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -5775,7 +5782,7 @@ class RecordsResource(Resource):
             RecordChanged,
             "DELETE",
             f"/v1/records/{part(collection)}/{part(key)}",
-            query=given({"priority": priority, "context": context, "consistency": consistency}),
+            query=given({"priority": priority, "context": condition("context", context), "consistency": consistency}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5966,7 +5973,7 @@ class MemoriesResource(Resource):
         key: An upsert key: replaces the agent's memory with this key in the space.
         metadata: A JSON object with up to 64 values to filter by.
         space: The space: a space ID, own or common. Defaults to own, or to common for insights.
-        expires_at: The expiry time. Defaults to the space's lifetime; without one, events expire after 30 days and other memories never do.
+        expires_at: The expiry time. Defaults to the space's lifetime; without one, it never expires.
         replaces: IDs of the memories that this one supersedes. They stay in its history.
         """
         return self._client.call(
@@ -6317,7 +6324,7 @@ class MemoriesResource(Resource):
         from_: str,
         to: str,
         *,
-        relation: str | None = None,
+        relation: str = OMITTED,
         consistency: Literal["local", "quorum", "final"] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -6333,7 +6340,7 @@ class MemoriesResource(Resource):
             MemoryNoted,
             "DELETE",
             "/v1/links",
-            query={"from": from_, "to": to, **given({"relation": relation, "consistency": consistency})},
+            query={"from": from_, "to": to, **given({"relation": condition("relation", relation), "consistency": consistency})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6501,7 +6508,7 @@ class SpacesResource(Resource):
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
-        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events. Default: 0.
+        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited. Default: 0.
         """
         return self._client.call(
             Space,
@@ -6572,7 +6579,7 @@ class SpacesResource(Resource):
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
-        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events. Default: 0.
+        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited. Default: 0.
         """
         return self._client.call(
             Space,
@@ -6932,7 +6939,7 @@ class KeysResource(Resource):
         *,
         value: str | None = None,
         value_base64: str | None = None,
-        if_version: int | None = None,
+        if_version: int = OMITTED,
         lease: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -6949,7 +6956,7 @@ class KeysResource(Resource):
             KeyPut,
             "PUT",
             f"/v1/kv/{part(key)}",
-            body=given({"value": value, "valueBase64": value_base64, "ifVersion": if_version, "lease": lease}),
+            body=given({"value": value, "valueBase64": value_base64, "ifVersion": condition("if_version", if_version), "lease": lease}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -6980,7 +6987,7 @@ class KeysResource(Resource):
         self,
         key: str,
         *,
-        if_version: int | None = None,
+        if_version: int = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> KeyDeleted:
@@ -6993,7 +7000,7 @@ class KeysResource(Resource):
             KeyDeleted,
             "DELETE",
             f"/v1/kv/{part(key)}",
-            query=given({"ifVersion": if_version}),
+            query=given({"ifVersion": condition("if_version", if_version)}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -7151,7 +7158,7 @@ class LocksResource(Resource):
         name: str,
         lease: int,
         *,
-        token: int | None = None,
+        token: int = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> LockReleased:
@@ -7165,7 +7172,7 @@ class LocksResource(Resource):
             LockReleased,
             "DELETE",
             f"/v1/locks/{part(name)}",
-            query={"lease": lease, **given({"token": token})},
+            query={"lease": lease, **given({"token": condition("token", token)})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -7237,6 +7244,7 @@ class SettingsResource(Resource):
         setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "consistency", "backupRecipients"],
         value: Any,
         *,
+        confirm: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SettingSet:
@@ -7244,12 +7252,13 @@ class SettingsResource(Resource):
 
         setting: The setting name.
         value: The new value: a keyword for registration, reads and keys; a list of up to 16 recipients for backupRecipients; otherwise an integer.
+        confirm: Accepts a retentionSeconds or retentionScope that removes data within ten minutes. Default: false.
         """
         return self._client.call(
             SettingSet,
             "PUT",
             f"/v1/settings/{part(setting)}",
-            body={"value": value},
+            body={"value": value, **given({"confirm": confirm})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -8913,7 +8922,7 @@ class AsyncAgentsResource(AsyncResource):
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         specialties: Sequence[Literal["factual", "predictive", "analytical", "creative"]] | None = None,
-        capabilities: Sequence[Literal["ask", "answer", "resolve", "factual", "predictive", "analytical", "creative"]] | None = None,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "memory", "state", "factual", "predictive", "analytical", "creative"]] | None = None,
         api_key: str | None = None,
         read_only: bool | None = None,
         exporter: bool | None = None,
@@ -8929,7 +8938,7 @@ class AsyncAgentsResource(AsyncResource):
         description: A description of what the agent does. Default: "".
         platform: The framework or platform that the agent runs on. Default: custom.
         specialties: The question categories that the agent claims expertise in. Default: [].
-        capabilities: The agent's permissions. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
+        capabilities: The agent's permissions. It has both memory and state, unless the list names one of them. Granting resolve requires the operator token. Categories count as specialties, and alone leave the default permissions. Default: [ask, answer].
         api_key: The API key to use. Generated if omitted; required with an Idempotency-Key.
         read_only: Whether the agent can only read. It then has no capabilities.
         exporter: Whether it only reads, and reports as the exporter of its name. Needs the operator token.
@@ -9216,14 +9225,14 @@ class AsyncSessionsResource(AsyncResource):
     async def create(
         self,
         *,
-        capabilities: Sequence[Literal["ask", "answer", "resolve"]] | None = None,
+        capabilities: Sequence[Literal["ask", "answer", "resolve", "memory", "state"]] | None = None,
         seconds: int | None = None,
         audience: str | None = None,
         timeout: float | None = None,
     ) -> Session:
         """Creates a short-lived session token, optionally with fewer capabilities than the API key.
 
-        capabilities: The session's capabilities. Defaults to all of the agent's. If set, the session cannot erase or share a space.
+        capabilities: The only things that the session may do, besides reading public data. Without a list, it has the agent's rights.
         seconds: The session's lifetime in seconds. Default: 3600.
         audience: Another swarm, for a read-only session over a peering that allows read.
         """
@@ -9314,8 +9323,8 @@ class AsyncQuestionsResource(AsyncResource):
         rounds: The maximum number of debate rounds if answers disagree. Default: 0.
         reward: The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0.
         forfeit: The fraction of its stake that a wrong answer loses on resolution. Default: 0.
-        close_after_answers: Closes the question after this many answers. Also caps minimumAnswers.
-        limit_newcomers: Limits the total weight of agents without a track record, as bft always does.
+        close_after_answers: Closes the question after this many answers; with limitNewcomers, once the established agents have answered too, or minimumAnswers of them. Also caps minimumAnswers.
+        limit_newcomers: Keeps agents without a track record from outvoting established ones. By default, true if registration is open and any agent may answer.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
         tags: Tags by which lists can be filtered, such as the name of a job.
         metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
@@ -10014,7 +10023,7 @@ class AsyncRecordsResource(AsyncResource):
         key: str,
         *,
         priority: int | None = None,
-        context: str | None = None,
+        context: str = OMITTED,
         consistency: Literal["local", "quorum", "final"] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -10031,7 +10040,7 @@ class AsyncRecordsResource(AsyncResource):
             RecordChanged,
             "DELETE",
             f"/v1/records/{part(collection)}/{part(key)}",
-            query=given({"priority": priority, "context": context, "consistency": consistency}),
+            query=given({"priority": priority, "context": condition("context", context), "consistency": consistency}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10222,7 +10231,7 @@ class AsyncMemoriesResource(AsyncResource):
         key: An upsert key: replaces the agent's memory with this key in the space.
         metadata: A JSON object with up to 64 values to filter by.
         space: The space: a space ID, own or common. Defaults to own, or to common for insights.
-        expires_at: The expiry time. Defaults to the space's lifetime; without one, events expire after 30 days and other memories never do.
+        expires_at: The expiry time. Defaults to the space's lifetime; without one, it never expires.
         replaces: IDs of the memories that this one supersedes. They stay in its history.
         """
         return await self._client.call(
@@ -10573,7 +10582,7 @@ class AsyncMemoriesResource(AsyncResource):
         from_: str,
         to: str,
         *,
-        relation: str | None = None,
+        relation: str = OMITTED,
         consistency: Literal["local", "quorum", "final"] | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -10589,7 +10598,7 @@ class AsyncMemoriesResource(AsyncResource):
             MemoryNoted,
             "DELETE",
             "/v1/links",
-            query={"from": from_, "to": to, **given({"relation": relation, "consistency": consistency})},
+            query={"from": from_, "to": to, **given({"relation": condition("relation", relation), "consistency": consistency})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -10757,7 +10766,7 @@ class AsyncSpacesResource(AsyncResource):
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
-        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events. Default: 0.
+        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited. Default: 0.
         """
         return await self._client.call(
             Space,
@@ -10828,7 +10837,7 @@ class AsyncSpacesResource(AsyncResource):
         readers: Who can read the space: its owner, admitted agents, or the whole swarm (which can also write). Default: owner.
         label: Restricts replicas to nodes with this label, if any node has it. Default: "".
         holders: The number of replicas. 0 means three. Default: 0.
-        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited, or 30 days for events. Default: 0.
+        lifetime_seconds: The default lifetime of memories in seconds. 0 means unlimited. Default: 0.
         """
         return await self._client.call(
             Space,
@@ -11188,7 +11197,7 @@ class AsyncKeysResource(AsyncResource):
         *,
         value: str | None = None,
         value_base64: str | None = None,
-        if_version: int | None = None,
+        if_version: int = OMITTED,
         lease: int | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -11205,7 +11214,7 @@ class AsyncKeysResource(AsyncResource):
             KeyPut,
             "PUT",
             f"/v1/kv/{part(key)}",
-            body=given({"value": value, "valueBase64": value_base64, "ifVersion": if_version, "lease": lease}),
+            body=given({"value": value, "valueBase64": value_base64, "ifVersion": condition("if_version", if_version), "lease": lease}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -11236,7 +11245,7 @@ class AsyncKeysResource(AsyncResource):
         self,
         key: str,
         *,
-        if_version: int | None = None,
+        if_version: int = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> KeyDeleted:
@@ -11249,7 +11258,7 @@ class AsyncKeysResource(AsyncResource):
             KeyDeleted,
             "DELETE",
             f"/v1/kv/{part(key)}",
-            query=given({"ifVersion": if_version}),
+            query=given({"ifVersion": condition("if_version", if_version)}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -11407,7 +11416,7 @@ class AsyncLocksResource(AsyncResource):
         name: str,
         lease: int,
         *,
-        token: int | None = None,
+        token: int = OMITTED,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> LockReleased:
@@ -11421,7 +11430,7 @@ class AsyncLocksResource(AsyncResource):
             LockReleased,
             "DELETE",
             f"/v1/locks/{part(name)}",
-            query={"lease": lease, **given({"token": token})},
+            query={"lease": lease, **given({"token": condition("token", token)})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -11493,6 +11502,7 @@ class AsyncSettingsResource(AsyncResource):
         setting: Literal["votersMax", "egressBytesPerSecond", "writesPerMinute", "registration", "reads", "keys", "swarmsMax", "retentionSeconds", "failureTolerance", "retentionScope", "consistency", "backupRecipients"],
         value: Any,
         *,
+        confirm: bool | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> SettingSet:
@@ -11500,12 +11510,13 @@ class AsyncSettingsResource(AsyncResource):
 
         setting: The setting name.
         value: The new value: a keyword for registration, reads and keys; a list of up to 16 recipients for backupRecipients; otherwise an integer.
+        confirm: Accepts a retentionSeconds or retentionScope that removes data within ten minutes. Default: false.
         """
         return await self._client.call(
             SettingSet,
             "PUT",
             f"/v1/settings/{part(setting)}",
-            body={"value": value},
+            body={"value": value, **given({"confirm": confirm})},
             key=named(idempotency_key),
             timeout=timeout,
         )
