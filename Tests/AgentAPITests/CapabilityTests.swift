@@ -1,5 +1,6 @@
 import HTTPServer
 import JSONText
+import Operations
 import Primitives
 import Records
 import ServiceKit
@@ -19,6 +20,13 @@ struct CapabilityTests {
   private func register(_ list: String, description: String = "") -> String {
     let body = #"{"name":"Eve","description":"\#(description)","capabilities":\#(list)}"#
     return fixture.must(.post, "/v1/agents/register", body)["apiKey"]?.string ?? ""
+  }
+
+  private func closeReads() {
+    let closed = fixture.http.send(
+      .put, "/v1/settings/reads", token: TestNode.operatorToken,
+      body: Array(#"{"value":"token"}"#.utf8))
+    #expect(closed.status == 200)
   }
 
   /// Returns the kinds of request that succeed with a token. All others must get 403.
@@ -109,10 +117,7 @@ struct CapabilityTests {
   @Test func `an ask session follows its question, and closes none`() {
     let token = session(#"["ask"]"#)
     let id = fixture.create("/v1/questions", #"{"text":"What is it now?"}"#, token: token)
-    let closed = fixture.http.send(
-      .put, "/v1/settings/reads", token: TestNode.operatorToken,
-      body: Array(#"{"value":"token"}"#.utf8))
-    #expect(closed.status == 200)
+    closeReads()
     fixture.must(.get, "/v1/questions/\(id)/consensus", token: token)
     #expect(fixture.http.start(.get, "/v1/questions/\(id)/stream", token: token).sink != nil)
     #expect(fixture.send(.post, "/v1/questions/\(id)/close", "{}", token: token).status == 403)
@@ -124,13 +129,10 @@ struct CapabilityTests {
   }
 
   @Test func `the proof of a record's write needs state`() throws {
-    fixture.must(.put, "/v1/collections/notes", "{}")
+    fixture.must(.put, "/v1/collections/notes", #"{"policy":"siblings"}"#)
     let write = fixture.must(.put, "/v1/records/notes/a", #"{"value":"secret"}"#)
     let operation = try #require(write["operations"]?.array?.first?.string)
-    let closed = fixture.http.send(
-      .put, "/v1/settings/reads", token: TestNode.operatorToken,
-      body: Array(#"{"value":"token"}"#.utf8))
-    #expect(closed.status == 200)
+    closeReads()
     let path = "/v1/operations/\(operation)/proof"
     #expect(fixture.send(.get, path, token: session(#"["ask"]"#)).status == 403)
     fixture.must(.get, path, token: session(#"["state"]"#))
@@ -171,18 +173,24 @@ struct CapabilityTests {
     fixture.must(.delete, path, token: mine)
   }
 
-  @Test func `GraphQL and MCP apply a session's list`() {
+  @Test func `MCP applies a session's list`() {
     fixture.remember("The code is 4711.")
     let call = #"{"name":"recall","arguments":{"query":"code"}}"#
-    let requests = [
-      ("/graphql", #"{"query":"{ listMemories { memories { text } } }"}"#),
-      ("/mcp", #"{"jsonrpc":"2.0","id":1,"method":"tools/call","params":\#(call)}"#),
-    ]
-    for (path, body) in requests {
-      let allowed = fixture.send(.post, path, body, token: session(#"["memory"]"#)).text
-      #expect(allowed.contains("4711"), "\(allowed)")
-      let refused = fixture.send(.post, path, body, token: session(#"["ask"]"#)).text
-      #expect(refused.contains("lacks the memory capability"), "\(refused)")
-    }
+    let body = #"{"jsonrpc":"2.0","id":1,"method":"tools/call","params":\#(call)}"#
+    let allowed = fixture.send(.post, "/mcp", body, token: session(#"["memory"]"#)).text
+    #expect(allowed.contains("4711"), "\(allowed)")
+    let refused = fixture.send(.post, "/mcp", body, token: session(#"["ask"]"#)).text
+    #expect(refused.contains("lacks the memory capability"), "\(refused)")
+  }
+
+  @Test func `GraphQL applies a session's list`() {
+    fixture.must(.put, "/v1/collections/notes", #"{"policy":"siblings"}"#)
+    fixture.must(.put, "/v1/records/notes/a", #"{"value":"secret"}"#)
+    closeReads()
+    let body = #"{"query":"{ record(collection: \"notes\", key: \"a\") { key } }"}"#
+    let allowed = fixture.send(.post, "/graphql", body, token: session(#"["state"]"#)).json
+    #expect(allowed["data"]?["record"]?["key"]?.string == "a")
+    let refused = fixture.send(.post, "/graphql", body, token: session(#"["ask"]"#)).text
+    #expect(refused.contains("lacks the state capability"), "\(refused)")
   }
 }
