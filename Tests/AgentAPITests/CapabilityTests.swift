@@ -128,16 +128,6 @@ struct CapabilityTests {
     }
   }
 
-  @Test func `the proof of a record's write needs state`() throws {
-    fixture.must(.put, "/v1/collections/notes", #"{"policy":"siblings"}"#)
-    let write = fixture.must(.put, "/v1/records/notes/a", #"{"value":"secret"}"#)
-    let operation = try #require(write["operations"]?.array?.first?.string)
-    closeReads()
-    let path = "/v1/operations/\(operation)/proof"
-    #expect(fixture.send(.get, path, token: session(#"["ask"]"#)).status == 403)
-    fixture.must(.get, path, token: session(#"["state"]"#))
-  }
-
   @Test func `an agent's topic has memory events only for a session with memory`() throws {
     let path = "/v1/events?rooms=agent:\(fixture.ada.id)"
     #expect(fixture.send(.get, path, token: session("[]")).status == 403)

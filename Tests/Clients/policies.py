@@ -266,5 +266,18 @@ class Quotas(unittest.TestCase):
         owner.rotate()
 
 
+class LimitedSessions(unittest.TestCase):
+    def test_proofs_of_records_and_keys_over_a_socket_need_state(self):
+        writer = operator().agent()
+        writer.must("PUT", "/collections/proven", {"policy": "siblings"})
+        operation = writer.must("PUT", "/records/proven/a?consistency=final", {"value": "secret"})["operations"][0]
+        paths = f"/operations/{operation}/proof", f"/proofs/operation/{operation}", "/proofs/row/record/proven/a"
+        for capability, status in ("state", 200), ("ask", 403):
+            session = writer.session(capabilities=[capability]).at(CLOSED)
+            for path in paths:
+                eventually(lambda session=session, path=path, status=status: session.status("GET", path) == status)
+            self.assertEqual(session.socket_status("listKeys"), status)
+
+
 if __name__ == "__main__":
     unittest.main()
