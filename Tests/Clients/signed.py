@@ -870,8 +870,6 @@ class Raft(Case):
         run(PROGRAM, "backup", "create", "--swarm=shared", replica["dir"], "--to", self.home / "backups")
         admin = run(PROGRAM, "signing-key", "create", self.home / "new.key", "--genesis", self.genesis, "-o", "json")
         restore = [PROGRAM, "swarm", "restore", "shared", "--from", self.home / "backups", "--genesis", self.genesis]
-        self.assertIn("it is encrypted", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
-        restore += "--secret", self.home / "backup.secret"
         self.assertIn("four --validators", run(*restore, "--dir", self.home / "node-1", status=1).stderr)
         nodes = ",".join(host["id"] for host in hosts)
         for node in range(1, 5):

@@ -7,6 +7,7 @@
 # shellcheck source=Tests/Hosts/namespaces.sh
 source "$(dirname "${BASH_SOURCE[0]}")/namespaces.sh"
 
+# shellcheck disable=SC2154 # steps.sh sets program and work.
 export PROGRAM="$program" WORK="$work" PATH="$work/bin:$PATH"
 export UNIT="$PWD/configs/debian/swarmoracle@.service"
 
