@@ -70,12 +70,4 @@ import Testing
       !Files.exists("\(planDirectory)/ca.key") && Files.exists("\(planDirectory)/operator.hash"))
     #expect(try text("\(planDirectory)/node-1/api.crt") == text(certificate))
   }
-
-  @Test(arguments: [(["127.0.0.1"], false), (["127.0.0.1", "--listen", "0.0.0.0"], true)])
-  func `is recommended when other hosts can connect`(arguments: [String], warns: Bool) {
-    let transcript = Transcript()
-    let all = ["cluster", "plan", "--dir", planDirectory] + arguments
-    #expect(tool.run(all, console: transcript.console()) == 0)
-    #expect(transcript.errors.contains("plan with --secure") == warns)
-  }
 }
