@@ -49,6 +49,7 @@ private struct Crowd {
 
   mutating func ask(
     _ kind: AnswerFormat.Kind = .choice, by asker: UInt64 = Crowd.judge,
+    in category: QuestionCategory = .factual,
     _ change: (inout QuestionTerms) -> Void = { _ in }
   ) throws {
     number += 1
@@ -59,7 +60,7 @@ private struct Crowd {
     change(&terms)
     let posting = QuestionPosting(
       question: question, asker: Make.agent(asker), terms: terms, text: "What is in it?",
-      category: .factual, deadlineMilliseconds: history.ledger.timestamp + 60_000,
+      category: category, deadlineMilliseconds: history.ledger.timestamp + 60_000,
       minimumAnswers: 3, choices: kind == .choice ? ["yes", "no"] : [])
     try accept([.ask(posting)])
   }
@@ -107,6 +108,25 @@ struct NewcomerTests {
     try crowd.answer("no", by: crowd.experts)
     try crowd.timeOut()
     #expect(try crowd.phase == .consensus && crowd.isLedByExpert())
+  }
+
+  @Test func `a track record in another category also outweighs new names`() throws {
+    var crowd = try Crowd()
+    try crowd.ask(in: .analytical)
+    try crowd.answer("yes", by: crowd.newcomers)
+    try crowd.answer("no", by: crowd.experts)
+    try crowd.timeOut()
+    #expect(try crowd.phase == .consensus && crowd.isLedByExpert())
+  }
+
+  @Test func `new names do not lead when two established agents disagree`() throws {
+    var crowd = try Crowd(experts: 2)
+    try crowd.ask(.short)
+    try crowd.answer("Oslo", by: crowd.newcomers)
+    try crowd.answer("Paris", by: crowd.experts.prefix(1))
+    try crowd.answer("Rome", by: crowd.experts.suffix(1))
+    try crowd.timeOut()
+    #expect(try crowd.phase != .consensus && crowd.isLedByExpert())
   }
 
   @Test(arguments: [

@@ -21,7 +21,7 @@ package struct AgentRecord: Sendable {
   /// The number of answers to questions with ground truth.
   package var answers: UInt32 { UInt32(total / Score.one) }
   package var correctAnswers: UInt32 { UInt32(correct / Score.one) }
-  /// See `Voter.isEstablished`.
+  /// Whether this record makes its agent established; see `Voter.isEstablished`.
   package var isEstablished: Bool { Voter.isEstablished(answers: answers, correct: correctAnswers) }
   /// The sums of its errors, see `ErrorSketch`.
   package var errorSums: [Int32] { errors.allSums }

@@ -89,9 +89,11 @@ extension OwnerShares {
   }
 
   /// Returns the greatest total weight of newcomers. At exactly the limit they can tie, and then
-  /// win by their number, or move a median halfway to any value.
+  /// win by their number, or move a median halfway to any value. The margin is wide enough to show
+  /// in shares, which are rounded to millionths.
   private static func pool(beside established: Int64, ratio: Int64, losesTies: Bool) -> Int64 {
-    (losesTies ? established - 1 : established) / ratio
+    let margin = losesTies ? max(established >> 12, 1) : 0
+    return (established - margin) / ratio
   }
 
   private typealias WeightTotals = (established: Int64, newcomers: Int64)

@@ -20,11 +20,17 @@ package struct Voter: Sendable {
   package var errors = ErrorRecord()
   /// Its confusion matrix, one row per true choice; `nil` unless the choices recur.
   package var table: [UInt32]?
+  /// Whether it has a track record in another topic, which the vote is to respect.
+  package var isEstablishedElsewhere = false
 
   package init() {}
 
   /// Whether it has a track record: at least three right answers, and more right than wrong ones.
-  package var isEstablished: Bool { Voter.isEstablished(answers: answers, correct: correct) }
+  /// One from another topic counts unless most of its answers in this topic were wrong.
+  package var isEstablished: Bool {
+    if Voter.isEstablished(answers: answers, correct: correct) { return true }
+    return isEstablishedElsewhere && correct >= answers - correct
+  }
 
   static func isEstablished(answers: UInt32, correct: UInt32) -> Bool {
     correct >= establishedMin && correct > answers - correct

@@ -27,7 +27,7 @@ extension OutcomeInput {
     let firstCount = counted.list.count
     let joint = matched(votes, firstCount: firstCount, in: counted, form)
     guard protectsEstablished, form.isLenient else { return joint }
-    let established = votes.indices.filter { record(of: votes[$0], in: counted).isEstablished }
+    let established = votes.indices.filter { voter(votes[$0], in: counted).isEstablished }
     guard !established.isEmpty, established.count < votes.count else { return joint }
     let separate = matched(
       established.map { votes[$0] }, firstCount: established.count { $0 < firstCount }, in: counted,

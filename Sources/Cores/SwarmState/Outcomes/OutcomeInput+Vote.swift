@@ -163,13 +163,14 @@ extension OutcomeInput {
   }
 
   /// An agent's track record on other questions.
-  private func voter(_ castVote: CastVote, in counted: CountedAnswers) -> Voter {
+  func voter(_ castVote: CastVote, in counted: CountedAnswers) -> Voter {
     var voter = Voter()
     if usesTables { voter.table = table(of: castVote, in: counted) }
 
     let record = record(of: castVote, in: counted)
     voter.answers = record.answers
     voter.correct = record.correctAnswers
+    voter.isEstablishedElsewhere = protectsEstablished && isEstablishedElsewhere(castVote.agent)
     let errors = statistics.errors[AccuracyStatistics.key(of: castVote.agent, in: posted.category)]
     voter.errors = errors?.record ?? ErrorRecord()
     sample(by: castVote, in: counted)?.count(in: &voter.errors, question: question, times: -1)

@@ -71,6 +71,13 @@ extension OutcomeInput {
     return record
   }
 
+  /// Whether an agent is established in a category other than the question's.
+  func isEstablishedElsewhere(_ agent: UInt32) -> Bool {
+    QuestionCategory.allCases.contains {
+      $0 != posted.category && statistics.record(of: agent, in: $0).isEstablished
+    }
+  }
+
   /// Returns the accuracy sample from an agent's first answer, if its track record has one.
   func sample(by vote: CastVote, in counted: CountedAnswers) -> AccuracySample? {
     vote.answer.flatMap {
