@@ -32,7 +32,7 @@ enum BackupCreateCommand {
       """,
     options: [
       .value("to", "DIRECTORY", "target directory (default: backup.directory in node.json)"),
-      .flag("all", "back up every swarm, even if the context or environment names one"),
+      .flag("all", "list the result by swarm, even if there is only main"),
       BackupCommands.allowIncomplete,
       .flag("full", "create a full backup, not an incremental one"),
       .value(
@@ -48,24 +48,30 @@ enum BackupCreateCommand {
     ]
   ) { arguments, console in
     let directory = try Files.absolute(arguments.argument(0, "the node directory DIR"))
-    let namesSwarm = arguments.has("swarm") || arguments.swarm != nil
     guard !arguments.has("all") || !arguments.has("swarm") else {
       throw UsageError("use either --all or --swarm")
     }
     BackupSecrets.keepSpare(ofClusterAt: directory, console)
-    if namesSwarm, !arguments.has("all") { return try backUpOne(at: directory, arguments, console) }
-    let sources = try BackupSources(directory, needsDirectory: !arguments.has("to"))
-    if sources.swarms.count == 1, !arguments.has("all") {
-      return try backUpOne(
-        at: sources.node(hosting: Genesis.swarmName) ?? directory, arguments, console)
+    // The default swarm of the environment must not narrow a backup.
+    let namesSwarm = arguments.has("swarm")
+    if namesSwarm, !LocalCluster.exists(in: directory) {
+      return try backUpOne(arguments.swarm, at: directory, arguments, console)
     }
-    return try backUpAll(from: sources, arguments, console)
+    let sources = try BackupSources(directory, needsDirectory: !arguments.has("to"))
+    let isOnlySwarm = sources.swarms.count == 1 && !arguments.has("all")
+    guard namesSwarm || isOnlySwarm else { return try backUpAll(from: sources, arguments, console) }
+    let swarm = namesSwarm ? arguments.swarm : nil
+    let name = swarm ?? Genesis.swarmName
+    guard let node = sources.node(hosting: name) else {
+      throw WorkFailure("no node in \(directory) hosts the swarm \(name)")
+    }
+    return try backUpOne(swarm, at: node, arguments, console)
   }
 
-  private static func backUpOne(at directory: String, _ arguments: ArgumentList, _ console: Console)
-    throws -> Int32
-  {
-    let backup = try backUp(arguments.swarm, at: directory, arguments)
+  private static func backUpOne(
+    _ swarm: String?, at directory: String, _ arguments: ArgumentList, _ console: Console
+  ) throws -> Int32 {
+    let backup = try backUp(swarm, at: directory, arguments)
     console.write(arguments, backup.json, text(backup) + "\n")
     for line in omissions(backup) { console.error(line) }
     return exitStatus(isComplete: backup.isComplete, arguments)

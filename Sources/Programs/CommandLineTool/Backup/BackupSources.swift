@@ -17,6 +17,11 @@ struct BackupSources {
     let all =
       LocalCluster.exists(in: directory)
       ? try ClusterFile(in: directory).nodes.map(\.dir).filter(Files.exists) : [directory]
+    guard all.contains(where: { Files.exists("\($0)/\(NodeSettings.fileName)") }) else {
+      throw ConfigurationError(
+        source: directory,
+        reason: "no node is here; on a host of the cluster, name the directory of its node")
+    }
     let running = all.filter(AdminRequests.isRunning)
     for path in running.isEmpty ? all : running {
       let (known, hosted) = running.isEmpty ? try Self.read(path) : try Self.query(path)

@@ -68,8 +68,8 @@ struct PlanInstructions {
         + "\(destination)/\(name)\n"
     }
     return """
-      Every five minutes, each node backs up to the directory \(archives) in its own. Copy those off
-      the hosts regularly\(plan.isByName ? "." : ", for example from cron:")
+      Each node backs up to the directory \(archives) in its own: main every five minutes, and other
+      swarms at their own intervals. Copy those off the hosts regularly\(plan.isByName ? "." : ", for example from cron:")
       \(plan.isByName ? "" : copies.joined())\
       Only \(secret) decrypts them: keep a spare copy, off the nodes.
       """
