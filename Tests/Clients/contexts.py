@@ -44,6 +44,13 @@ class Contexts(ClusterCase):
         eventually(lambda: "stopped cluster" in self.tool("kv put key 1", USAGE))
         self.assertEqual(self.keys("production"), [])
 
+    def test_a_command_that_means_another_cluster_does_not_fall_back_to_the_context(self):
+        for variable in "SWARMORACLE_API", "SWARMORACLE_CONTEXT":
+            self.assertIn(f"{variable} is empty", self.tool("kv put key 1", USAGE, **{variable: ""}))
+        panel = "panel up --openai-url http://127.0.0.1:1 --model any --nodes 3"
+        self.assertIn("--context none", self.tool(panel, USAGE))
+        self.assertEqual(self.keys("production"), [])
+
     def test_a_context_of_the_local_cluster_still_supplies_its_token(self):
         api = self.start("swarm").replace("127.0.0.1", "localhost")
         self.tool("agent register --name ada --save ada.token")

@@ -77,6 +77,13 @@ struct PanelUp {
     guard !arguments.has("detach") || !arguments.has("foreground") else {
       throw UsageError("--detach and --foreground are mutually exclusive")
     }
+    if let context = arguments.context,
+      let option = ["nodes", "base-port"].first(where: arguments.has)
+    {
+      throw UsageError(
+        "--\(option) is for a new local cluster, but the context \(context.name) applies: omit "
+          + "the option, or pass --context none")
+    }
     (self.arguments, self.console, self.launcher) = (arguments, console, launcher)
     file = try ModelRun.file(arguments, at: arguments.positional.first)
     home = try PanelHome(

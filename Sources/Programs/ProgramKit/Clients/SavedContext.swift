@@ -50,6 +50,7 @@ package struct SavedContext: Sendable {
     let variable = Environment.value("SWARMORACLE_CONTEXT")
     let names = variable.map { [$0] } ?? candidateNames
     guard let name = names.first, name != noneName else { return nil }
+    if variable == nil { try refuseEmptyVariables(besideContext: name) }
     let local = try DefaultCluster()
     let prefersLocal = variable == nil && (local?.isRunning ?? false)
     guard names.count == 1 else {
@@ -63,6 +64,14 @@ package struct SavedContext: Sendable {
     if prefersLocal { return nil }
     let source = variable == nil ? "the current context" : "SWARMORACLE_CONTEXT"
     throw local.conflict(with: "\(source) is \(name)", option: "--context \(name)")
+  }
+
+  /// An empty variable is what a script passes when its own variable is unset.
+  private static func refuseEmptyVariables(besideContext name: String) throws {
+    for variable in ["SWARMORACLE_API", "SWARMORACLE_CONTEXT"] {
+      guard System.processes.variable(variable) == "" else { continue }
+      throw UsageError("\(variable) is empty: set it, or unset it to use the context \(name)")
+    }
   }
 
   /// Creates an empty context.
