@@ -89,16 +89,8 @@ package struct Tool: Sendable {
       return hasDirectory
         ? "\(remedy); the token in --dir is used only over TLS or loopback" : remedy
     }
-    if let failure = error as? HTTPClientError, failure.reason == .connectionLost,
-      failure.url.hasPrefix("http://")
-    {
-      return "if the node serves TLS, begin its address with https://"
-    }
-    if (error as? HTTPClientError)?.reason == .tls, lacks("ca-file") {
-      return "for nodes with a private CA, pass --ca-file FILE or set SSL_CERT_FILE; for nodes "
-        + "without TLS, begin the address with http://"
-    }
-    return nil
+    let hasOwnAuthority = (error as? HTTPClientError)?.reason == .tls && !lacks("ca-file")
+    return hasOwnAuthority ? nil : ConnectionHint.text(for: error)
   }
 
   private func help(_ words: [String], _ console: Console) -> Int32 {

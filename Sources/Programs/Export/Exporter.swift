@@ -65,6 +65,7 @@ struct Exporter {
         if Self.isPermanent(error), !isRestored, failures > 1 { throw error }
         if isOnce, failures == Self.attemptsMax { throw error }
         if !Self.isPermanent(error) { console.error("\(error); retrying") }
+        if failures == 1, let hint = ConnectionHint.text(for: error) { console.error(hint) }
         SystemClock.pause(milliseconds: min(125 << min(failures, 8), 30_000))
       }
     }

@@ -525,6 +525,8 @@ class Call:
             last = _unknown_outcome(last)
         elif isinstance(last, Unreachable):
             troubles = "; ".join(self._troubles.values())
+            if "CERTIFICATE_VERIFY_FAILED" in troubles:
+                troubles += "; for nodes with a private CA, set SSL_CERT_FILE to the cluster's ca.crt"
             return Unreachable(f"no node responded within {self.tries.timeout:g} s: {troubles}")
         last.idempotency_key, last.api_key = self._key, self._new_key
         if last.kind == "outcome-unknown" and self._key is not None:
