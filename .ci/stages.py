@@ -78,12 +78,14 @@ PHASES = [
         Stage("quic", 'Tests/Interop/interop.sh "$PROGRAM"', SAME),
         Stage("secure", 'Tests/Hosts/secure.sh "$PROGRAM"', SAME),
         Stage("hosts", 'Tests/Hosts/hosts.sh "$PROGRAM"', SAME),
+        Stage("disaster", 'Tests/Hosts/disaster.sh "$PROGRAM"'),
         Stage("remote-drill", 'Tests/Hosts/drill.sh "$PROGRAM"', SAME),
         Stage("memory", 'Tests/Interop/memory.sh "$PROGRAM"'),
         Stage("swarms", f"{SUITE} swarms"),
         Stage("policies", f"{SUITE} policies", SAME),
         Stage("recovery", f"{SUITE} recovery", "{} Backups Health"),
-        Stage("restores", f"{SUITE} restores", SAME),
+        Stage("restores", f"{SUITE} restores", "{} Newest HiddenAnswers Mistakes Settings"
+              " Protection.test_every_new_cluster_keeps_tls_encryption_and_closed_access"),
         Stage("membership", f"{SUITE} membership", "{} Membership.test_a_sole_node_hands_everything_to_its_replacement"
               " Membership.test_a_drain_keeps_every_quorum_and_survives_a_failover"
               " Membership.test_an_invitation_is_revocable_and_expires"),
