@@ -1,6 +1,7 @@
 import AgentAPI
 import AllocationCounter
 import HTTPServer
+import Primitives
 import Testing
 
 #if DEBUG

@@ -1,5 +1,6 @@
 import HTTPServer
 import JSONText
+import Primitives
 import Records
 import Testing
 

@@ -1,4 +1,5 @@
 import CommandLineTool
+import Configuration
 import JSONText
 import Platform
 import ProgramTestKit
