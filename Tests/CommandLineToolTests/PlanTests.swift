@@ -107,7 +107,10 @@ import Testing
       listed.withLock { $0 = output.map { String(decoding: $0, as: UTF8.self) } }
     }
     let names = listed.withLock { $0 }?.split(separator: "\n").map(String.init)
-    let files = ["", "genesis.json", "node.key", "operator.pub", "operator.token", "node.json"]
+    let files = [
+      "", "backup.recipient", "genesis.json", "node.key", "operator.pub", "operator.token",
+      "node.json",
+    ]
     #expect(names == files.map { "node-2/\($0)" })
     let members = try members(2)
     #expect(members[0].cluster == members[1].cluster)
