@@ -500,8 +500,9 @@ let programs: [Target] = [
       "Encryption", "ExecutionCore", "Export", "HTTPClient", "HTTPServer", "JSONText", "Journal",
       "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore",
       "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
-      "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SwarmRuntime",
-      "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient", "Migrations",
+      "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SnapshotCore",
+      "SwarmRuntime", "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient",
+      "Migrations",
     ]),
   .executableTarget(
     name: "swarmoracle",

@@ -107,7 +107,7 @@ struct AccessTests {
       #expect(entry?["key"] == "a" && entry?["value"] == nil)
     }
     #expect(fixture.put("/v1/kv/a", #"{"value":"by the operator"}"#).status == 200)
-    #expect(http.get("/v1/kv/a", token: ada.token).json["value"] == "by the operator")
+    #expect(http.get("/v1/kv/a", token: ada.token).status == 403, "the key is the operator's now")
   }
 
   @Test(arguments: [#"["memory"]"#, #"["ask","answer","resolve","memory","state"]"#])

@@ -178,9 +178,9 @@ struct CapabilityTests {
     fixture.must(.put, "/v1/records/notes/a", #"{"value":"secret"}"#)
     closeReads()
     let body = #"{"query":"{ record(collection: \"notes\", key: \"a\") { key } }"}"#
-    let allowed = fixture.send(.post, "/graphql", body, token: session(#"["state"]"#)).json
+    let allowed = fixture.http.graphQL(body, token: session(#"["state"]"#)).json
     #expect(allowed["data"]?["record"]?["key"]?.string == "a")
-    let refused = fixture.send(.post, "/graphql", body, token: session(#"["ask"]"#)).text
+    let refused = fixture.http.graphQL(body, token: session(#"["ask"]"#)).text
     #expect(refused.contains("lacks the state capability"), "\(refused)")
   }
 }

@@ -114,7 +114,8 @@ struct ArchiveFileTests {
     let path = try Self.writeSmallArchive(folder, encrypted: true).path
     #expect(
       errorMessage { _ = try ArchiveSet([path]).records }?.hasPrefix(
-        "\(path): it is encrypted, and no secret key was given; its recipients are sor1_") == true)
+        "\(path): it is encrypted, and no secret key was given: pass --secret with the file "
+          + "backup.secret of the cluster's plan or directory; its recipients are sor1_") == true)
     let other = ArchiveSecret.generate()
     let reason = errorMessage { _ = try ArchiveSet([path], secret: other).records }
     #expect(reason?.hasPrefix("\(path): it is encrypted to other recipients") == true)

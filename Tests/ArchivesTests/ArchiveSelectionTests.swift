@@ -84,7 +84,8 @@ struct ArchiveSelectionTests {
   @Test func `the archives of two nodes have different names, and are found in their directories`()
     throws
   {
-    let archives = try write([Backup(node: 1, minute: 1), Backup(node: 2, minute: 1)])
+    // A name has only the first bytes of the node's ID.
+    let archives = try write([Backup(node: 1, minute: 1), Backup(node: .max, minute: 1)])
     #expect(archives.allSatisfy { $0.fileName.contains("Z_") })
     #expect(Set(archives.map { $0.fileName.split(separator: "_").first }).count == 1)
     for (number, archive) in archives.enumerated() {

@@ -254,7 +254,7 @@ class Backups(RecoveryCase):
             self.tool("backup create swarm --all --to archives")
         self.assertIn("missing: the swarm orders", self.tool("backup create swarm/node-1 --to partial", 1))
         self.tool("backup create swarm/node-1 --to partial --allow-incomplete")
-        self.assertIn("main: ", self.tool("backup create swarm --to whole", SWARMORACLE_SWARM="orders"))
+        self.assertIn("main at ", self.tool("backup create swarm --to whole", SWARMORACLE_SWARM="orders"))
         self.tool("backup create swarm --swarm orders --to single")
         self.assertEqual({file.name.split("-")[0] for file in (self.home / "single").rglob("*.soar")}, {"orders"})
         self.assertIn("orders: missing", self.tool("backup verify partial --secret backup.secret", 1))

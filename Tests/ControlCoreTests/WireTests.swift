@@ -145,7 +145,9 @@ import Wire
 
   @Test func `the encodings of results and queries are stable`() {
     #expect(fingerprint(of: WireTests.outcomes) == "cb5cb935")
-    #expect(fingerprint(of: WireTests.refusals) == "7b88a3e4")
+    // The last three are new in protocol version 10.
+    #expect(fingerprint(of: Array(WireTests.refusals.dropLast(3))) == "7b88a3e4")
+    #expect(fingerprint(of: WireTests.refusals) == "17e34fc4")
     #expect(fingerprint(of: WireTests.queries) == "13ee7f4a")
   }
 

@@ -189,7 +189,11 @@ struct NewcomerTests {
     let positions = crowd.newcomers.map { ("yes", $0) } + [("no", crowd.experts[2])]
     try crowd.accept(
       positions.map { .debate(DebateMessage(revising: crowd.posting($0, by: $1), round: 1)) })
-    try crowd.timeOut()
+    // A long gap between blocks would extend the round.
+    let ends = try #require(crowd.history.ledger.question(crowd.question)).ends
+    for time in stride(from: crowd.history.ledger.timestamp + 500, through: ends + 1_000, by: 500) {
+      try crowd.history.tick(at: time)
+    }
     #expect(crowd.phase == .consensus)
     #expect(try crowd.decision().winner == crowd.posting("no", by: 0).key)
   }

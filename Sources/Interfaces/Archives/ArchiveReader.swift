@@ -134,7 +134,8 @@ extension ArchiveEnvelope {
     guard let secret else {
       throw ArchiveFault(
         "it is encrypted, and no secret key was given: pass --secret with the file "
-          + "\(ArchiveSecret.fileName) of the cluster's plan or directory; its recipients are \(names)"
+          + "\(ArchiveSecret.fileName) of the cluster's plan or directory; "
+          + "its recipients are \(names)"
       )
     }
     guard let entry = keys.first(where: { $0.recipient == secret.recipient }) else {

@@ -18,6 +18,7 @@ extension ArchiveSet {
 
     package init(secret: ArchiveSecret? = nil) { self.secret = secret }
 
+    /// Whether a backup was started by `untilMilliseconds`, if that is set.
     package func isInTime(_ header: ArchiveHeader) -> Bool {
       guard let untilMilliseconds else { return true }
       return header.createdMilliseconds <= untilMilliseconds

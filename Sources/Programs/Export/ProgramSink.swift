@@ -10,8 +10,8 @@ internal import Configuration
 struct ProgramSink: Sink {
   private struct Failure: Error, CustomStringConvertible { let description: String }
 
-  /// Runs the command `$1`, and fails if a step or a stage of a pipeline fails, or if it leaves input
-  /// in the pipe. The `sh` of Debian 12 has no `pipefail`.
+  /// Runs the command `$1`, and fails if a step or a stage of a pipeline fails, or if it leaves
+  /// input in the pipe. The `sh` of Debian 12 has no `pipefail`.
   private static let script = """
     bash --posix -e -o pipefail -c "$1" || exit
     unread=$(wc -c) || exit

@@ -80,7 +80,8 @@ struct VerifiedCluster {
     let time = first.archives.options.untilMilliseconds == nil ? "" : " from before --until"
     lines += missing.map {
       console.colored(
-        "swarm \($0): missing, no backup of it is here\(time); add the directory of one of its hosts",
+        "swarm \($0): missing, no backup of it is here\(time); "
+          + "add the directory of one of its hosts",
         .red)
     }
     let damage = isRestorable ? "damaged, but restorable" : "invalid"

@@ -182,7 +182,8 @@ struct HelmRelease {
       : "The archives are too large for a secret. Copy them into a volume claim, and add "
         + "'foundersClaim: NAME' to \(choices):\n  \(copies.joined(separator: "\n  "))\n"
     return """
-      \(claim)Set the image, and install the chart. It needs \(Self.founderCount) hosts, one for each pod:
+      \(claim)Set the image, and install the chart. \
+      It needs \(Self.founderCount) hosts, one for each pod:
         sed -i 's|^image:.*|image: IMAGE|' \(choices)
         helm install \(name) configs/helm/swarmoracle --namespace \(namespace) \\
           -f \(directory)/\(Self.valuesFileName) -f \(choices)

@@ -69,8 +69,8 @@ struct PlanInstructions {
     }
     return """
       Each node backs up to the directory \(archives) in its own: main every five minutes, and other
-      swarms at their own intervals. Copy those off the hosts regularly\(plan.isByName ? "." : ", for example from cron:")
-      \(plan.isByName ? "" : copies.joined())\
+      swarms at their own intervals. Copy those off the hosts regularly\
+      \(plan.isByName ? ".\n" : ", for example from cron:\n" + copies.joined())\
       Only \(secret) decrypts them: keep a spare copy, off the nodes.
       """
   }

@@ -91,7 +91,7 @@ enum SwarmFileCommands {
       "\n  --until \(CalendarTime.text(milliseconds: $0.createdMilliseconds))"
     }
     throw WorkFailure(
-      "\(choices.count) different swarms were called \(newest.name); select one with its --genesis, "
-        + "or by its last backup:\(choices.joined())")
+      "\(choices.count) different swarms were called \(newest.name); select one with its "
+        + "--genesis, or by its last backup:\(choices.joined())")
   }
 }
