@@ -5,6 +5,7 @@ public struct MissingCondition: Error, Hashable, Sendable, CustomStringConvertib
   /// The name of the property.
   public let name: String
 
+  /// The mistake and its remedy.
   public var description: String {
     "the condition \(name) is nil: give it a value, or send a body without that property"
   }

@@ -10,14 +10,18 @@ private struct RetentionRule {
   /// Whether the period applies to history besides questions.
   var coversAll: Bool
 
+  var removesData: Bool { seconds > 0 }
+
   /// Whether it removes questions that `other` keeps.
   func isShorter(than other: RetentionRule) -> Bool {
-    seconds > 0 && (other.seconds == 0 || seconds < other.seconds)
+    guard removesData else { return false }
+    return !other.removesData || seconds < other.seconds
   }
 
   /// Whether it removes other history that `other` keeps.
   func purgesMore(than other: RetentionRule) -> Bool {
-    seconds > 0 && coversAll && (!other.coversAll || isShorter(than: other))
+    guard removesData, coversAll else { return false }
+    return !other.coversAll || isShorter(than: other)
   }
 }
 

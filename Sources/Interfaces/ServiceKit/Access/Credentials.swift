@@ -61,7 +61,8 @@ package final class Credentials: Sendable {
   /// list, or an agent that lacks `memory` or `state`, such as a panel's.
   package var isLimited: Bool {
     guard agent != nil else { return false }
-    return restrictedSession != nil || !(isReadOnly || capabilities.isSuperset(of: .storage))
+    if restrictedSession != nil { return true }
+    return !isReadOnly && !capabilities.isSuperset(of: .storage)
   }
 
   /// Whether the caller may read the data that a capability covers.
@@ -71,8 +72,9 @@ package final class Credentials: Sendable {
 
   /// Whether the caller is the same agent as another, and may do at least as much.
   package func covers(_ other: Credentials) -> Bool {
-    agent?.agent == other.agent?.agent
-      && (!isLimited || other.isLimited && capabilities.isSuperset(of: other.capabilities))
+    guard agent?.agent == other.agent?.agent else { return false }
+    guard isLimited else { return true }
+    return other.isLimited && capabilities.isSuperset(of: other.capabilities)
   }
 
   /// Returns the salt of the agent's commitment for a question. It is the same on every node and

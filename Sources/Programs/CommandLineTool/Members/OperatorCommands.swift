@@ -192,7 +192,9 @@ enum OperatorCommands {
       let isSecurePlan =
         target.directory.map { Files.exists("\($0)/\(OperatorToken.hashFileName)") } ?? false
       let isClosed = requested ?? (settings.isClosed || isSecurePlan)
-      let isOpenByDefault = requested == nil && !isClosed && serial == 0 && !settings.isInsecure
+      let hasPolicy = serial > 0
+      let hasChosenAccess = requested != nil || hasPolicy || settings.isInsecure
+      let isOpenByDefault = !isClosed && !hasChosenAccess
       if isOpenByDefault, try settings.needsProtection || target.client().members().areOnNetwork {
         throw UsageError(
           "the cluster is open on a network address: pass --access closed to require tokens, or "

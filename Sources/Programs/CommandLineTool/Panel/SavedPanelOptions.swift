@@ -56,7 +56,9 @@ struct SavedPanelOptions {
     let oldEntries = try ModelRun.file(before, at: path).entries
     let movesKey = try zip(oldEntries, ModelRun.file(after, at: path).entries).contains {
       old, new in
-      ![.standard, named].contains(new.key) && old.key == new.key && old.address != new.address
+      let isKeyOfFile = ![.standard, named].contains(new.key)
+      let changesServer = old.address != new.address
+      return isKeyOfFile && changesServer && old.key == new.key
     }
     guard movesKey else { return }
     throw UsageError(
