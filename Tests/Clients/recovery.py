@@ -320,7 +320,7 @@ class BackupKeys(RecoveryCase):
         elsewhere = {"XDG_CONFIG_HOME": str(self.home / "elsewhere")}
         self.assertIn("backup.secret", self.tool("backup verify archives", 1, **elsewhere))
         self.start("1 --from archives")
-        for agent, written in zip(agents, paths):
+        for agent, written in zip(agents, paths, strict=True):
             self.check(agent, written)
         self.assertEqual(self.recipients(), [recipient])
         self.tool("backup create swarm --to again", **elsewhere)

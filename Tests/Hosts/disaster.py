@@ -17,6 +17,7 @@ from pathlib import Path
 from unittest import mock
 
 import httpx2
+from retrying import eventually
 from swarmoracle import SwarmOracle
 
 WORK = Path(os.environ["WORK"])
@@ -33,17 +34,6 @@ def run(line):
     if done.returncode != 0:
         raise AssertionError(f"{line}: status {done.returncode}\n{done.stdout}{done.stderr}")
     return done.stdout
-
-
-def eventually(probe, seconds=120):
-    deadline = time.monotonic() + seconds
-    while True:
-        try:
-            return probe()
-        except AssertionError:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(2)
 
 
 def addresses(hosts):
@@ -99,7 +89,7 @@ class Disaster(unittest.TestCase):
                 age = re.search(rf"\b{swarm}\b.*backed up (\d+) s ago", status)
                 self.assertTrue(age and int(age[1]) + 1 < elapsed, status)
 
-        eventually(check, BACKUP_INTERVAL_SECONDS + 60)
+        eventually(check, BACKUP_INTERVAL_SECONDS + 60, pause=2)
 
     def assert_no_plain_text(self, directory, pattern):
         files = [file for file in directory.glob(pattern) if file.is_file()]

@@ -16,19 +16,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from retrying import eventually
+
 PROGRAM = sys.argv.pop(1)
 HOSTS = range(1, 10)
-
-
-def eventually(probe):
-    deadline = time.monotonic() + 120
-    while True:
-        try:
-            return probe()
-        except (OSError, http.client.HTTPException, AssertionError):
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.2)
 
 
 def on(host, name=None):

@@ -16,20 +16,10 @@ import time
 import unittest
 from pathlib import Path
 
+from retrying import FAILURES, eventually
+
 PROGRAM = sys.argv.pop(1)
 SWARMS = ["main", "auto", "manual"]
-FAILURES = (OSError, http.client.HTTPException, AssertionError)
-
-
-def eventually(probe):
-    deadline = time.monotonic() + 120
-    while True:
-        try:
-            return probe()
-        except FAILURES:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.1)
 
 
 def on(host):

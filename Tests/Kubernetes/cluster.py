@@ -1,18 +1,18 @@
 """What the tests that run beside control-plane.sh share. Their first arguments are EXECUTABLE and STATE_DIRECTORY."""
 
-import http.client
+import functools
 import json
 import os
 import re
 import subprocess
 import sys
-import time
 from pathlib import Path
+
+import retrying
 
 PROGRAM, STATE = sys.argv.pop(1), Path(sys.argv.pop(1))
 GUIDE, REFERENCE = Path("docs/kubernetes.md"), Path("docs/reference/containers.md")
 UPGRADE = "helm upgrade swarmoracle configs/helm/swarmoracle -f plan/values.json -f plan/values.yaml"
-FAILURES = (OSError, http.client.HTTPException, AssertionError)
 
 # Commands run in STATE as they would in the repository.
 (STATE / "configs").symlink_to(Path("configs").resolve())
@@ -20,17 +20,7 @@ FAILURES = (OSError, http.client.HTTPException, AssertionError)
 (STATE / "bin/swarmoracle").symlink_to(PROGRAM)
 os.environ["PATH"] = f"{STATE}/bin:{os.environ['PATH']}"
 os.environ["XDG_CONFIG_HOME"] = os.environ["XDG_CACHE_HOME"] = str(STATE)
-
-
-def eventually(probe):
-    deadline = time.monotonic() + 300
-    while True:
-        try:
-            return probe()
-        except FAILURES:
-            if time.monotonic() > deadline:
-                raise
-            time.sleep(0.5)
+eventually = functools.partial(retrying.eventually, seconds=300, pause=0.5)
 
 
 def shell(script, text=None):

@@ -11,7 +11,8 @@ import threading
 import time
 import unittest
 
-from cluster import FAILURES, STATE, add_host, choose, commands, eventually, pods, run
+from cluster import STATE, add_host, choose, commands, eventually, pods, run
+from retrying import FAILURES
 
 SERVICE = "swarmoracle.default.svc"
 SWARMS = ["main", "orders"]
