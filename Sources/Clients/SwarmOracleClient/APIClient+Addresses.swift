@@ -11,8 +11,9 @@ extension APIClient {
 
   private static func isLoopback(_ endpoint: String) -> Bool {
     let host = endpoint.prefix { $0 != ":" && $0 != "/" }.lowercased()
-    let isIPv4Loopback = host.hasPrefix("127.") && host.allSatisfy { $0.isNumber || $0 == "." }
-    return isIPv4Loopback || host == "localhost" || endpoint.hasPrefix("[::1]")
+    if host == "localhost" || endpoint.hasPrefix("[::1]") { return true }
+    let isIPv4Address = host.allSatisfy { $0.isNumber || $0 == "." }
+    return isIPv4Address && host.hasPrefix("127.")
   }
 
   /// Returns the address of a swarm at a node, which serves as an endpoint.

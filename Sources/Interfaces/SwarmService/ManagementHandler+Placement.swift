@@ -35,7 +35,9 @@ extension ManagementHandler {
     // A node of a group returns with a new key, which such a swarm cannot accept by itself.
     let needsStableKeys = !followsHosts || count < 4
     let unstable = Set(needsStableKeys ? state.groups.flatMap(state.members).map(\.node) : [])
-    let needsReports = encrypted != false || requestedHosts == nil
+    let mayEncrypt = encrypted ?? true
+    let choosesHosts = requestedHosts == nil
+    let needsReports = mayEncrypt || choosesHosts
     let others = encrypted == nil ? candidates.map(\.node).filter { !nodes.contains($0) } : []
     return try reports(from: needsReports ? nodes + others : []).then {
       reports throws(APIProblem) in
