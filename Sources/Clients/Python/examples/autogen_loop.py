@@ -39,7 +39,10 @@ async def answer(agent, question):
 async def main():
     async with AsyncExitStack() as stack:
         respondents = []
-        for agent in Thinker("Ada", "Canberra"), Thinker("Ben", "Canberra"), Thinker("Cleo", "Sydney"):
+        # A consensus needs more than two thirds, so two against one would not do.
+        thoughts = {"Ada": "Canberra", "Ben": "Canberra", "Cleo": "Canberra", "Dan": "Sydney"}
+        for name, thought in thoughts.items():
+            agent = Thinker(name, thought)
             swarm = await stack.enter_async_context(AsyncSwarmOracle())
             registered = await swarm.agents.register(agent.name, "Answers.", "autogen")
             swarm.token = registered.api_key
