@@ -144,7 +144,7 @@ let foundations: [Target] = [
 let cores: [Target] = [
   module("CoreKit", in: "Cores", ["Primitives"]),
   module("CausalClocks", in: "Cores", ["Primitives", "Records", "CoreKit"]),
-  module("AnswerCore", in: "Cores", ["Primitives", "Crypto"]),
+  module("AnswerCore", in: "Cores", ["Primitives", "Crypto", "JSONText"]),
   module("DecisionCore", in: "Cores", ["Primitives"]),
   module(
     "SwarmState", in: "Cores",
@@ -523,7 +523,7 @@ let testTargets: [Target] = [
   tests("JSONTextTests", ["Primitives", "JSONText"]),
   tests("GraphQLTextTests", ["JSONText", "GraphQLText"], exclude: ["Golden"]),
   tests("CausalClocksTests", ["Primitives", "Records", "CoreKit", "CausalClocks"]),
-  tests("AnswerCoreTests", ["Primitives", "AnswerCore"], exclude: ["Golden"]),
+  tests("AnswerCoreTests", ["Primitives", "AnswerCore", "JSONText"], exclude: ["Golden"]),
   tests("DecisionCoreTests", ["Primitives", "DecisionCore"], exclude: ["Golden"]),
   tests(
     "SwarmStateTests",
