@@ -168,7 +168,7 @@ let cores: [Target] = [
   module("CoordinatorCore", in: "Cores", ["Primitives", "Wire", "Crypto", "Records", "CoreKit"]),
   module(
     "PanelCore", in: "Cores",
-    ["Crypto", "Operations", "Primitives", "Records", "Wire", "JSONText"]),
+    ["AnswerCore", "Crypto", "Operations", "Primitives", "Records", "Wire", "JSONText"]),
   module("FeedCore", in: "Cores", ["Primitives", "Records"]),
   module(
     "MemoryCore", in: "Cores",
@@ -281,7 +281,8 @@ let interfaces: [Target] = [
     "QuestionService", in: "Interfaces",
     [
       "AnswerCore", "ControlCore", "ControlService", "Crypto", "ExecutionCore", "HandlerKit",
-      "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "Replies", "ServiceKit",
+      "JSONSchema", "JSONText", "Operations", "Primitives", "ProofFiles", "Records", "Replies",
+      "ServiceKit",
       "SwarmBackend", "SwarmQueries", "SwarmState",
     ]),
   module(
