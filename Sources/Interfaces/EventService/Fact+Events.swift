@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import SwarmBackend
 internal import QuestionService
 internal import HandlerKit
@@ -145,6 +146,8 @@ private struct SubmittedAnswer: DescribedObject {
   static let properties: [Property<SubmittedAnswer>] = [
     Property("question") { $0.posting.question }, Property("agent") { $0.posting.agent },
     Property(all: textProperties) { $0.text }, Property("stake") { $0.text.stake },
+    Property(optional: "passed") { $0.posting.form == .pass ? true : nil },
+    Property(optional: "failed") { $0.posting.form == .failure ? true : nil },
   ]
 }
 
