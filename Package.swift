@@ -137,6 +137,7 @@ let foundations: [Target] = [
   module("JSONText", in: "Foundations", ["Primitives"]),
   module("GraphQLText", in: "Foundations", ["JSONText", "Primitives"]),
   module("Records", in: "Foundations", ["Primitives", "Wire", "Crypto", "Merkle"]),
+  module("Juries", in: "Foundations", ["JSONText"]),
   module("Replies", in: "Foundations", ["JSONText"]),
   module("Retrieval", in: "Foundations", ["Primitives"]),
 ]
@@ -341,7 +342,7 @@ let interfaces: [Target] = [
       "AgentService", "AnswerCore", "Assets", "ControlCore", "ControlService", "Crypto",
       "EventService", "GraphQLText", "HTTPServer", "HandlerKit", "JSONText", "LedgerService",
       "Operations", "PanelCore", "PanelService", "Primitives", "QuestionService", "Records",
-      "ServiceKit", "SwarmBackend", "SwarmState", "WebSockets", "Platform",
+      "ServiceKit", "SwarmBackend", "SwarmState", "WebSockets", "Platform", "Juries",
     ]),
   module(
     "ControlService", in: "Interfaces",
@@ -437,7 +438,7 @@ let programs: [Target] = [
     [
       "SwarmOracleClient", "Primitives", "Crypto", "Records", "Telemetry", "JSONText", "SwarmState",
       "Platform", "LaneStorage", "AdminSocket", "HTTPClient", "Configuration", "Database",
-      "Operations", "Encryption", "Reactor",
+      "Operations", "Encryption", "Reactor", "Juries",
     ]),
   module(
     "LoadKit", in: "Programs",
@@ -476,7 +477,7 @@ let programs: [Target] = [
     "ModelAgents", in: "Programs",
     [
       "ProgramKit", "Primitives", "Crypto", "JSONText", "AnswerCore", "HTTPClient", "Platform",
-      "Configuration", "Operations", "Records", "Replies",
+      "Configuration", "Operations", "Records", "Replies", "JSONSchema",
     ]),
   module(
     "Export", in: "Programs",
@@ -499,7 +500,7 @@ let programs: [Target] = [
       "AdminSocket", "AnswerCore", "Archives", "Assets", "Benchmarks", "Certificates", "ClientCode",
       "Configuration", "ControlCore", "ControlStorage", "Crypto", "Database", "Demo", "Drills",
       "Encryption", "ExecutionCore", "Export", "HTTPClient", "HTTPServer", "JSONText", "Journal",
-      "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore",
+      "Juries", "LaneStorage", "LedgerStorage", "MemoryStorage", "ModelAgents", "NodeCore",
       "OfflineTools", "Operations", "PanelCore", "PanelService", "Platform", "Primitives",
       "ProgramKit", "ProofFiles", "Reactor", "Records", "ScenarioKit", "ServiceKit", "SnapshotCore",
       "SwarmRuntime", "SwarmState", "Telemetry", "VoteStorage", "Wire", "SwarmOracleClient",
@@ -522,6 +523,7 @@ let testTargets: [Target] = [
     "RecordsTests", ["Primitives", "Wire", "Crypto", "Merkle", "Records"], exclude: ["Golden"]),
   tests("JSONSchemaTests", ["JSONSchema", "JSONText"]),
   tests("JSONTextTests", ["Primitives", "JSONText"]),
+  tests("JuriesTests", ["JSONText", "Juries"]),
   tests("GraphQLTextTests", ["JSONText", "GraphQLText"], exclude: ["Golden"]),
   tests("CausalClocksTests", ["Primitives", "Records", "CoreKit", "CausalClocks"]),
   tests("AnswerCoreTests", ["Primitives", "AnswerCore", "JSONText"], exclude: ["Golden"]),
