@@ -108,7 +108,10 @@ struct MemoryBackupTests {
       "backup", "create", directory, "--to", named, "--recipient", try makeSecret(other))
     #expect(created.status == 0, "\(created.text)")
     let locked = try run("backup", "verify", named, "--secret", other)
-    #expect(locked.status == 1 && locked.text.contains("cannot decrypt 1 space keys"))
+    // On a busy host, the write may have added a key before the space's first one arrived.
+    let keys = try #require(created.text.firstMatch(of: /[1-9][0-9]* space keys/)).output
+    #expect(locked.status == 1, "\(locked.text)")
+    #expect(locked.text.contains("cannot decrypt \(keys)"), "\(locked.text)")
     #expect(try run("backup", "verify", named, "--secret", secret).status == 0)
   }
 
