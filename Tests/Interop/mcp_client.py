@@ -17,6 +17,7 @@ import pathlib
 TOOLS = [
     "ask", "list_questions", "work", "answer", "list_answers", "debate", "vote", "consensus", "explain",
     "await_outcome", "events", "remember", "recall", "forget", "ledger_proof", "consult", "await_consultation",
+    "decide",
 ]
 IS_MODERN = importlib.metadata.version("mcp").split(".")[0] != "1"
 

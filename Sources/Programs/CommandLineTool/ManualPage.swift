@@ -92,6 +92,8 @@ enum ManualPage {
           ("0", "Success."),
           ("1", "The command failed, or a check found a problem."),
           ("2", "demo only: required programs are missing; the output lists them."),
+          ("3", "decide only: the decision is no, or another choice than the expected one."),
+          ("4", "decide only: the question has ended without a decision."),
           ("64", "Invalid command line."),
         ]
       ),

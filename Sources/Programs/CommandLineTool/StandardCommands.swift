@@ -28,7 +28,7 @@ extension Tool {
       [DemoCommand.command(.thisProgram())], PanelCommands.all(.thisProgram()), cluster,
       SwarmCommands.all, SigningKeyCommands.all,
       AgentCommands.all,
-      [LabelCommand.command, ExplainCommand.command, MCPCommand.command],
+      [DecideCommand.command, LabelCommand.command, ExplainCommand.command, MCPCommand.command],
       MemoryCommands.all, KeyValueCommands.all, [LockCommand.command],
       [PlanCommand.command.listed(under: .node)], MemberCommands.all, ContextCommands.all,
       NodeCommands.all(runNode), OperatorCommands.all,

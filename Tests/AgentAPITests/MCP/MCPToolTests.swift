@@ -23,7 +23,7 @@ struct MCPToolTests {
         "ask", "list_questions", "work", "answer", "list_answers", "debate", "vote", "consensus",
         "explain",
         "await_outcome", "events", "remember", "recall", "forget", "ledger_proof", "consult",
-        "await_consultation",
+        "await_consultation", "decide",
       ])
     for tool in tools {
       let schema = try #require(tool["inputSchema"])

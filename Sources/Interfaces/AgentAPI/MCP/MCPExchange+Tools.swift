@@ -30,6 +30,7 @@ extension MCPExchange {
           reply(tool.result($0))
         }
       case .outcome: return try awaitOutcome(arguments, tool)
+      case .decision: return try MCPDecision(arguments, api, from: call).run().map { reply($0) }
       case .events: return try collectEvents(arguments, tool)
       }
     } onProblem: {

@@ -32,9 +32,10 @@ struct MCPResult {
   }
 
   /// Returns a problem as a tool result, so that the model can read it and correct its call.
-  static func refusal(_ problem: APIProblem) -> MCPResult {
+  static func refusal(_ problem: APIProblem, advice: String? = nil) -> MCPResult {
     let bytes = problem.json
-    return content(MCPText.refusal(problem, MCPText.read(bytes)), bytes, isError: true)
+    let lines = [MCPText.refusal(problem, MCPText.read(bytes)), advice].compactMap(\.self)
+    return content(lines.joined(separator: "\n"), bytes, isError: true)
   }
 }
 

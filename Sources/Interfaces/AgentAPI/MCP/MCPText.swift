@@ -1,4 +1,5 @@
 internal import JSONText
+internal import Juries
 internal import Primitives
 internal import Records
 internal import ServiceKit
@@ -46,6 +47,28 @@ enum MCPText {
       + " question \(format(view["id"])) for the result."
   }
 
+  /// States the result of `decide`, so that a model cannot take a question without a decision for
+  /// one with.
+  static func decisionSummary(_ report: JSONValue, key: String) -> String {
+    switch report["status"]?.string.flatMap(Jury.Status.init) ?? .pending {
+    case .decided:
+      let decider = report["decidedBy"] == "resolver" ? "a person" : "the agents"
+      return "Decided by \(decider). The value is: \(format(report["value"]))"
+    case .undecided:
+      return "no-decision: \(format(report["cause"])). This is final. Do not act on any response."
+    case .pending:
+      return "No decision yet: the agents are answering. Do not act. " + repeatAdvice(key)
+    case .inReview:
+      return "No decision yet: the agents did not decide, so a person must. Do not act. "
+        + repeatAdvice(key)
+    }
+  }
+
+  /// Says how to keep waiting for a decision.
+  static func repeatAdvice(_ key: String) -> String {
+    "Call decide again with the same arguments and key \(key)"
+  }
+
   /// Renders a panel's answer, or instructions to wait for it.
   static func consultationSummary(_ view: JSONValue) -> String {
     let fields = ["answer", "drafts", "summary", "decidedBy", "dissent", "conclusive", "receipt"]
@@ -66,11 +89,16 @@ enum MCPText {
     let estimate = view["numeric"].map { " Their median is \(format($0["estimate"]))." } ?? ""
     switch (view["phase"]?.string, view["winner"]?.string) {
     case ("VERIFIED", _):
-      return "The ground truth was declared: \(format(view["resolution"]?["value"]))"
+      let truth = view.nonNull("value") ?? view["resolution"]?["value"]
+      return "The ground truth was declared: \(format(truth))"
     case ("CONSENSUS", let winner?):
       let margin = format(view["margin"])
-      return "The swarm answers: \(line(winner)) (margin \(margin), \(count))"
+      let answer = view.nonNull("value").map(format) ?? line(winner)
+      return "The swarm answers: \(answer) (margin \(margin), \(count))"
         + estimate
+    case ("CLOSED", _) where view.nonNull("votesRequired") != nil:
+      return "The question closed without a decision: no value has the"
+        + " \(format(view["votesRequired"])) votes that its rule requires.\(estimate)"
     case ("CLOSED", let winner?):
       return
         "The question closed without consensus, with \(count).\(estimate) Leading answer:"

@@ -9,6 +9,8 @@ struct MCPTool: Sendable {
     case endpoints([String])
     /// The consensus endpoint, which waits until the question is settled.
     case outcome
+    /// Several endpoints, as ``MCPDecision`` calls them.
+    case decision
     /// The feed of events.
     case events
     /// An endpoint that waits, and the argument that says for how many seconds.
@@ -38,6 +40,9 @@ struct MCPTool: Sendable {
       self.value = value
       self.note = note
     }
+
+    /// The value as the schema states it; a list is described by the note instead.
+    var shownValue: String? { value?.string ?? value?.integer.map { "\($0)" } }
   }
 
   let name: String
@@ -76,6 +81,7 @@ struct MCPTool: Sendable {
     switch implementation {
     case .endpoints(let list): names = list
     case .outcome: names = ["getConsensus"]
+    case .decision: names = ["postQuestion"]
     case .events: names = []
     case .longPoll(let name, _): names = [name]
     }
@@ -92,7 +98,7 @@ struct MCPTool: Sendable {
   /// Request fields that are constant for tool calls, or follow from the token or `waitSeconds`.
   private static let omittedFields: Set<String> = [
     "agent", "consistency", "ids", "include", "metadata", "tag", "tags",
-    "timeout", "waitMilliseconds",
+    "timeout", "until", "waitMilliseconds",
   ]
   /// The path parameter that is always the caller.
   private static let caller = JSONMember(key: "agentId", value: "me")
@@ -117,15 +123,16 @@ struct MCPTool: Sendable {
       where exposedFields?.contains(field.name) ?? !MCPTool.omittedFields.contains(field.name)
         && !fields.contains(where: { $0.name == field.name })
       {
+        let own = defaults.first { $0.field == field.name }
         // A field that one of several endpoints requires is absent in calls to the others.
         fields.append(
           FieldRule(
             field.name, field.kind, isRequired: field.isRequired && routes.count == 1,
-            defaultValue: field.defaultValue,
-            defaults.first { $0.field == field.name }?.note ?? field.note))
+            defaultValue: own?.shownValue ?? field.defaultValue, own?.note ?? field.note))
       }
     }
     if case .outcome = implementation { fields.append(MCPOutcomeWait.rule) }
+    if case .decision = implementation { fields += MCPDecision.rules }
     if case .longPoll(_, let wait) = implementation { fields.append(wait) }
     return fields
   }

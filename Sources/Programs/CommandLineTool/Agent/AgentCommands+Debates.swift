@@ -8,7 +8,7 @@ extension AgentCommands {
     consistencyOption,
     .value("content", "TEXT", "the answer as a sentence (default: derived from the value)"),
     .value("reasoning", "TEXT", "the reasoning behind it"),
-    .value("confidence", "NUMBER", "confidence, from 0 to 1 (default: 0.5)"),
+    .value("confidence", "NUMBER", "self-rated confidence, from 0 to 1 (default: 0.5)"),
   ]
 
   private static let roundOption = Option.value(

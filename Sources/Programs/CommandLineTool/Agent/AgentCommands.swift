@@ -1,6 +1,7 @@
 internal import Configuration
 internal import HTTPClient
 internal import JSONText
+internal import Juries
 internal import Platform
 internal import ProgramKit
 
@@ -107,18 +108,11 @@ enum AgentCommands {
   private static let ask = Subcommand(
     "agent ask", group: .agent, summary: "Ask the swarm a question", usage: "TEXT",
     details: "TEXT can have up to 32,000 characters.",
-    options: common + [
+    options: common + QuestionOptions.form + [
       consistencyOption,
       .value(
         "category", "WORD", choices: categories,
         "factual (default), predictive, analytical or creative"),
-      .value("choice", "TEXT", "an allowed answer; may be repeated"),
-      .value(
-        "type", "WORD",
-        choices: ["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"],
-        "choice, boolean, integer, decimal, date, short, free or exact"),
-      .value("unit", "UNIT", "the unit of a number, such as km or USD"),
-      .value("tolerance", "NUMBER", "round numbers to a multiple of this before comparing them"),
       .value(
         "mode", "WORD", choices: ["hybrid", "bft", "dpor"],
         "hybrid (default), bft (commit-reveal) or dpor (delegated)"),
@@ -129,6 +123,7 @@ enum AgentCommands {
       .value(
         "respondents", "AGENTS", "comma-separated names, IDs or ID prefixes of those who may answer"
       ),
+      .value("rule", "RULE", "weighted (default), or of the respondents: majority, all, a number"),
       .value("tag", "TEXT", "a tag by which lists can be filtered; may be repeated"),
       .flag("limit-newcomers", "keep new agents from outvoting established ones"),
       .flag("no-limit-newcomers", "do not, even where anyone may register and answer"),
@@ -156,16 +151,16 @@ enum AgentCommands {
       JSONMember(key: "text", value: .string(try arguments.argument(0, "the question's text"))),
       JSONMember(key: "category", value: .string(arguments.value("category") ?? "factual")),
     ]
-    let choices = arguments.values("choice")
-    if !choices.isEmpty { body.append(JSONMember(key: "choices", value: .strings(choices))) }
+    body += try QuestionOptions.formFields(arguments).object ?? []
     let tags = arguments.values("tag")
     if !tags.isEmpty { body.append(JSONMember(key: "tags", value: .strings(tags))) }
-    for name in ["type", "unit", "mode"] {
-      if let value = arguments.value(name) {
-        body.append(JSONMember(key: name, value: .string(value)))
-      }
+    if let mode = arguments.value("mode") {
+      body.append(JSONMember(key: "mode", value: .string(mode)))
     }
-    for name in ["tolerance", "reward", "forfeit"] {
+    if let rule = arguments.value("rule") {
+      body.append(JSONMember(key: "rule", value: Jury.rule(rule)))
+    }
+    for name in ["reward", "forfeit"] {
       if let number = try number(name, arguments) {
         body.append(JSONMember(key: name, value: number))
       }
@@ -181,16 +176,15 @@ enum AgentCommands {
       let count = try arguments.integer("close-after-answers", in: 1...1_000_000, default: 1)
       body.append(JSONMember(key: "closeAfterAnswers", value: .number(count)))
     }
-    body += [
-      JSONMember(
-        key: "minimumAnswers",
-        value: .number(try arguments.integer("minimum-answers", in: 1...10_000, default: 3))),
-      JSONMember(
-        key: "deadlineSeconds",
-        value: .number(try arguments.integer("seconds", in: 1...31_622_400, default: 3_600))),
-    ]
+    // A rule that counts votes sets its own minimum.
+    if arguments.value("minimum-answers") != nil {
+      let count = try arguments.integer("minimum-answers", in: 1...10_000, default: 3)
+      body.append(JSONMember(key: "minimumAnswers", value: .number(count)))
+    }
+    let seconds = try arguments.integer("seconds", in: 1...31_622_400, default: 3_600)
+    body.append(JSONMember(key: "deadlineSeconds", value: .number(seconds)))
     let client = try APIOptions.authorized(arguments)
-    let respondents = try respondents(arguments, client)
+    let respondents = try QuestionOptions.respondents(arguments, client)
     if !respondents.isEmpty {
       body.append(JSONMember(key: "respondents", value: .strings(respondents)))
     }
@@ -211,20 +205,28 @@ enum AgentCommands {
 
   private static let answer = Subcommand(
     "agent answer", group: .agent, summary: "Answer a question", usage: "QUESTION VALUE",
+    details: "For a question with a schema, VALUE is JSON.",
     options: common + answerOptions + [
       .value("stake", "NUMBER", "amount to stake; rewards are proportional to it (default: 0)"),
-      .flag("pass", "decline to answer, in place of VALUE"),
+      .flag("pass", "decline to answer, in place of VALUE; --reasoning says why"),
+      .value("failure", "ERROR", "report that answering failed, in place of VALUE"),
     ], positionalMax: 2,
     examples: [
       Subcommand.Example(
-        "agent answer 5d1c9e07 lead --confidence 0.9 --token-file first.token",
+        "agent answer 5d1c9e07 lead --token-file first.token",
         "QUESTION is an id or a unique prefix")
     ]
   ) { arguments, console in
-    let isPass = arguments.has("pass")
-    var body = isPass && arguments.positional.count < 2 ? [] : try answer(arguments)
-    if isPass { body.append(JSONMember(key: "pass", value: .bool(true))) }
-
+    let withoutValue = JSONValue.present([
+      "pass": arguments.has("pass") ? .bool(true) : nil,
+      "failure": .text(arguments.value("failure")),
+    ])
+    var body = withoutValue.object ?? []
+    if body.isEmpty || arguments.positional.count == 2 {
+      body += try answer(arguments)
+    } else if let reasoning = arguments.value("reasoning") {
+      body.append(JSONMember(key: "reasoning", value: .string(reasoning)))
+    }
     if let stake = try number("stake", arguments) {
       body.append(JSONMember(key: "stake", value: stake))
     }
@@ -257,11 +259,16 @@ enum AgentCommands {
 
   private static let resolve = Subcommand(
     "agent resolve", group: .agent, summary: "Supply the ground truth for a question",
-    usage: "QUESTION VALUE", details: "Requires an agent with the resolve capability.",
+    usage: "QUESTION VALUE",
+    details: """
+      Requires an agent with the resolve capability. For a question with a schema, VALUE
+      is JSON.
+      """,
     options: common + [
       consistencyOption, .value("alias", "TEXT", "another correct answer; may be repeated"),
       .value("correct-agent", "AGENT", "an agent whose answer is right; may be repeated"),
       .value("replaces", "VALUE", "the current ground truth, to correct it"),
+      .value("reason", "TEXT", "why this is the right answer"),
     ], positionalMax: 2,
     examples: [
       Subcommand.Example(
@@ -276,8 +283,10 @@ enum AgentCommands {
     var body = [
       JSONMember(key: "value", value: .string(try arguments.argument(1, "VALUE")))
     ]
-    if let replaced = arguments.value("replaces") {
-      body.append(JSONMember(key: "replaces", value: .string(replaced)))
+    for name in ["replaces", "reason"] {
+      if let text = arguments.value(name) {
+        body.append(JSONMember(key: name, value: .string(text)))
+      }
     }
     let aliases = arguments.values("alias")
     if !aliases.isEmpty { body.append(JSONMember(key: "aliases", value: .strings(aliases))) }
@@ -321,21 +330,6 @@ enum AgentCommands {
       (error as? HTTPClientError)?.reason == .cannotConnect && client.takeRetryCounts().unknown == 0
     guard !isRefused, !isUnsent else { return try Files.remove(tokenPath) }
     console.error("the agent may have been registered anyway; if so, its token is in \(tokenPath)")
-  }
-
-  /// Returns the IDs of the agents that `--respondents` names.
-  private static func respondents(_ arguments: ArgumentList, _ client: APIClient) throws -> [String]
-  {
-    let names = arguments.values("respondents").flatMap {
-      $0.split(separator: ",", omittingEmptySubsequences: false).map { String($0).trimmed }
-    }
-    guard !names.contains("") else {
-      throw UsageError("--respondents has an empty entry: expected agents, separated by commas")
-    }
-    // Complete IDs need no list of all agents. Fewer hexadecimal digits may be a name, like `cafe`.
-    let ids = names.compactMap { (try? IDPrefix(String($0), of: "agent"))?.uuid }
-    if ids.count == names.count { return ids }
-    return try client.agents(named: names.map(String.init)).map(\.id)
   }
 
   /// Returns the choice of the two flags; `nil` leaves it to the node.

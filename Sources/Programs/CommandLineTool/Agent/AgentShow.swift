@@ -9,7 +9,7 @@ enum AgentShow {
     usage: "QUESTION",
     details: "Shows the first 100 answers. Use explain to see how they are weighted.",
     options: AgentCommands.common + [
-      .value("receipt", "FILE", "in a signed swarm, save the receipt of the verdict")
+      .value("receipt", "FILE", "save the receipt of a settled question, for verify-proof")
     ], positionalMax: 1,
     examples: [Subcommand.Example("agent show 5d1c9e07", "QUESTION is an id or a unique prefix")]
   ) { arguments, console in
@@ -41,7 +41,7 @@ enum AgentShow {
     let report = OutcomeText(console, names: AgentDirectory(querying: client))
     let parts = [
       heading(question, report), report.headline(outcome), report.groups(outcome),
-      answers(page, report), rounds(debate, report),
+      report.fields(outcome), answers(page, report), rounds(debate, report),
     ]
     console.write(parts.filter { !$0.isEmpty }.joined(separator: "\n"))
     return ExitStatus.success
@@ -56,6 +56,7 @@ enum AgentShow {
       ("id", question["id"]?.string), ("asked by", report.names.name(of: question["asker"])),
       ("asked at", question["createdAt"]?.string), ("deadline", question["deadline"]?.string),
       ("choices", choices.isEmpty ? nil : AgentList.cell(.array(choices))),
+      ("rule", question.nonNull("votesRequired") == nil ? nil : OutcomeText.rule(question)),
       ("weights", question["limitNewcomers"] == .bool(true) ? "newcomers are limited" : nil),
       ("unit", question["unit"]?.string.map(ScreenText.sanitized)),
     ]
@@ -68,8 +69,9 @@ enum AgentShow {
       page["answers"]?.array ?? [],
       report.agentColumns + [
         .init("ANSWER", .left) { OutcomeText.answer($0) ?? OutcomeText.text($0["content"]) },
-        .init("CONFIDENCE") {
-          $0["passed"] == .bool(true) ? nil : $0["confidence"].map(OutcomeText.percent)
+        .init("SELF-RATED") { row in
+          let hasValue = ["passed", "failed"].allSatisfy { row[$0] != .bool(true) }
+          return hasValue ? row["confidence"].map(OutcomeText.percent) : nil
         },
         .init("CORRECT", .left) {
           if $0["ungraded"] == .bool(true) { return "ungraded" }

@@ -39,7 +39,9 @@ struct OutcomeText {
     let phase = outcome["phase"]?.string ?? "-"
     let winner = OutcomeText.text(outcome["winner"]).map { "leading answer: \($0)" }
     let isPending = outcome["winner"] == nil && outcome["settled"] == .bool(false)
-    let result = winner ?? (isPending ? "no verdict yet" : "too few answers for an outcome")
+    let absence = isPending ? "no verdict yet" : "too few answers for an outcome"
+    let isHidden = outcome["hidden"] == .bool(true)
+    let result = isHidden ? "answers are hidden until the first round ends" : winner ?? absence
     let hasMajority = outcome["conclusive"]?.bool ?? false
     let closed = hasMajority ? "CLOSED by a majority" : "CLOSED without consensus"
     var lines = ["\(phase == "CLOSED" ? closed : phase), \(result)"]
@@ -50,9 +52,15 @@ struct OutcomeText {
         lines.append("respondents: " + respondents.joined(separator: ", "))
       }
     }
+    if let value = outcome.nonNull("value"), outcome["decidedBy"] == "agents" {
+      lines.append("decided value: \(OutcomeText.whole(value))")
+    }
     if let truth = OutcomeText.text(outcome["resolution"]?["value"]) {
       let aliases = (outcome["resolution"]?["aliases"]?.array ?? []).map(AgentList.cell)
       lines.append("ground truth: \(([truth] + aliases).joined(separator: " or "))")
+      if let reason = outcome["resolution"]?.nonNull("reason") {
+        lines.append("reason: \(OutcomeText.whole(reason))")
+      }
     }
     if let numeric = outcome["numeric"], !numeric.isNull {
       let parts = ["estimate", "low", "high"].map { OutcomeText.text(numeric[$0]) ?? "-" }
@@ -105,6 +113,7 @@ struct OutcomeText {
   /// The value of an answer, or why it has none.
   static func answer(_ row: JSONValue) -> String? {
     if row["abstained"] == .bool(true) { return "(abstained)" }
+    if row["failed"] == .bool(true) { return "(failed)" }
     if row["passed"] == .bool(true) { return "(passed)" }
     return text(row["value"]) ?? (row["hidden"] == .bool(true) ? "(not revealed)" : nil)
   }

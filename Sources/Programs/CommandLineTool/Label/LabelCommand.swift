@@ -1,5 +1,6 @@
 internal import Configuration
 internal import JSONText
+internal import Juries
 internal import Operations
 internal import Platform
 internal import ProgramKit
@@ -129,15 +130,12 @@ enum LabelCommand {
     -> [LabelRun.Agent]
   {
     _ = try arguments.required("respondents")
-    let names = arguments.values("respondents").flatMap { $0.split(separator: ",") }
-      .map { String($0.trimmed) }
+    let names = try QuestionOptions.respondentNames(arguments)
     guard (1...agentsMax).contains(names.count) else {
       throw UsageError("--respondents has \(names.count) agents: expected 1 to \(agentsMax)")
     }
     let agents = try client.agents(named: names).map { LabelRun.Agent(id: $0.id, name: $0.name) }
-    guard Set(agents.map(\.id)).count == agents.count else {
-      throw UsageError("--respondents names an agent twice")
-    }
+    try QuestionOptions.requireDistinct(agents.map(\.id))
     return agents
   }
 }

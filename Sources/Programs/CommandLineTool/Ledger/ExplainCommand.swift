@@ -104,7 +104,7 @@ enum ExplainCommand {
     let isDebating = explanation["phase"]?.string == "DEBATING"
     let height = isDebating ? nil : explanation["decidedHeight"]?.integer
     let parts = [
-      report.headline(explanation), report.groups(explanation),
+      report.headline(explanation), report.groups(explanation), report.fields(explanation),
       weights(explanation["answers"], values, report),
       finalPositions.isEmpty
         ? "" : "\(isDebating ? "So far in" : "After") the debate:\n" + finalPositions,

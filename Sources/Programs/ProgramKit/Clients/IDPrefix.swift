@@ -1,4 +1,5 @@
 internal import JSONText
+package import Juries
 
 /// An id as the user typed it: complete, or its first digits.
 package struct IDPrefix: Sendable {
@@ -79,36 +80,18 @@ extension APIClient {
   /// The complete id of an agent, from an id or a unique prefix.
   package func agentID(_ text: String) throws -> String { try id(text, of: "agent") }
 
-  /// The agent for each of `names`, which may also be prefixes of ids. A name such as `cafe`
-  /// prevails over a prefix of fewer than eight digits.
-  package func agents(named names: [String]) throws -> [(id: String, name: String)] {
-    var candidates: [[(id: String, name: String)]] = names.map { _ in [] }
-    var byShortPrefix = candidates
+  /// The agent for each of `names`, which may also be prefixes of ids.
+  package func agents(named names: [String]) throws -> [AgentSearch.Agent] {
+    var search = AgentSearch(for: names)
     try forEachPage(of: "agents", at: "/v1/agents") { page in
-      for json in page {
-        let agent = (id: try json.id(of: "an agent"), name: json["name"]?.string ?? "")
-        for (index, name) in names.enumerated() {
-          let isPrefix = name.count >= IDPrefix.digitsMin && agent.id.hasPrefix(name.lowercased())
-          let isLongPrefix = isPrefix && name.count >= 8
-          if agent.name == name || isLongPrefix {
-            candidates[index].append(agent)
-          } else if isPrefix {
-            byShortPrefix[index].append(agent)
-          }
-        }
-      }
+      search.add(page)
       return true
     }
-    return try names.enumerated().map { index, name in
-      let found = candidates[index].isEmpty ? byShortPrefix[index] : candidates[index]
-      guard found.count < 2 else {
-        let ids = found.prefix(5).map(\.id).joined(separator: ", ")
-        throw WorkFailure("\(found.count) agents are named \(name); give one of their IDs: \(ids)")
-      }
-      guard let agent = found.first else {
-        throw WorkFailure("no agent is named \(name); start it first, or see 'agent list agents'")
-      }
-      return agent
+    do throws(AgentSearch.Failure) {
+      return try search.agents()
+    } catch {
+      guard case .unknown = error else { throw error }
+      throw WorkFailure("\(error); start it first, or see 'agent list agents'")
     }
   }
 
