@@ -2,6 +2,7 @@
 // Controls that several views share: dialogs, search boxes, paging and names.
 import { button, field, form, h, reload, say, show } from './dom.js'
 import { agentName, isAmbiguous, short } from './swarm.js'
+import { ask } from './wire.js'
 
 /** @typedef {Record<string, string>} Values The values of a form, by field name. */
 
@@ -51,6 +52,22 @@ export function openForm({ title, label, isDangerous }, act, ...fields) {
 export const confirmed = (label, subject, consequence, act, ...fields) =>
   button(label, () => openForm({ title: [`${label} `, h('bdi', subject), '?'], label, isDangerous: true }, act,
     h('p', consequence), fields), { class: 'risky', 'aria-label': `${label} ${subject}` })
+
+/**
+ * A button that downloads a receipt.
+ * @param {string} path
+ * @param {string} id
+ * @param {string} contents A sentence about what the file holds.
+ */
+export function receiptButton(path, id, contents) {
+  const download = async () => {
+    const href = URL.createObjectURL(await ask(path, { raw: true }))
+    Object.assign(document.createElement('a'), { href, download: `receipt-${id}.json` }).click()
+    setTimeout(() => URL.revokeObjectURL(href), 60000)
+  }
+  return button('Receipt', () => openForm({ title: 'Download the receipt', label: 'Download' }, download,
+    h('p', contents, ' Check it offline with ', h('code', 'swarmoracle verify-proof'), '.')))
+}
 
 /** @type {ReturnType<typeof setTimeout> | undefined} */
 let typing

@@ -3,12 +3,13 @@
 import { confirmed, openForm } from './controls.js'
 import { button, field, h } from './dom.js'
 import { isOperator } from './sign.js'
+import { valueInput } from './values.js'
 import { ask, me } from './wire.js'
 
 /** @typedef {{ value: string, aliases?: string[] }} Resolution */
 /**
- * @typedef {{ id: string, asker: string, phase: string, choices: string[], resolution: Resolution | null,
- *   reward?: number, forfeit?: number }} Question
+ * @typedef {import('./values.js').Form & { id: string, asker: string, text: string, phase: string,
+ *   resolution: Resolution | null, reward?: number, forfeit?: number, tags?: string[] }} Question
  */
 
 const agent = () => /** @type {{ id: string, capabilities: string[] } | null} */ (me.agent)
@@ -21,31 +22,61 @@ export const resolverAdvice = action => [
   h('a', { href: '#agents' }, 'Agents'), '.'
 ]
 
+/**
+ * Whether `decide` may be waiting for a person's decision on a question.
+ * @param {Question} question
+ */
+const isForReview = ({ tags }) => !!tags?.includes('review')
+
 /** @param {Question} question */
 const paysOnResolution = ({ reward, forfeit }) => !!(reward || forfeit)
 
+/**
+ * Opens a form that declares a ground truth, or corrects it.
+ * @param {Question} question
+ * @param {{ title: string, label: string, valueLabel: string, offersAliases: boolean }} options
+ * @param {...unknown} introduction
+ */
+function openTruthForm(question, options, ...introduction) {
+  const { id, resolution } = question
+  const input = valueInput(options.valueLabel, question, 1000)
+  openForm(options, (values, key) => {
+    const aliases = (values.aliases ?? '').split('\n').map(line => line.trim()).filter(Boolean)
+    const body = {
+      value: input.read(values), aliases: aliases.length ? aliases : undefined, replaces: resolution?.value,
+      reason: values.reason.trim() || undefined
+    }
+    // Below `final`, two nodes could each accept a different truth, and one would be dropped unnoticed.
+    const level = isForReview(question) ? '?consistency=final' : ''
+    return ask(`/v1/questions/${id}/resolve${level}`, { method: 'POST', key, body })
+  },
+  introduction, input.controls,
+  options.offersAliases && field('Other correct answers',
+    h('textarea', { name: 'aliases', rows: 2 }, resolution?.aliases?.join('\n')), 'Optional, one per line.'),
+  field('Reason', h('textarea', { name: 'reason', maxlength: 2000, rows: 2 }), 'Optional. It is stored with the question.'))
+}
+
 /** @param {Question} question */
 function resolve(question) {
-  const { id, choices, resolution } = question
-  const options = resolution
+  const { type, choices, schema, resolution } = question
+  const titles = resolution
     ? { title: 'Correct the ground truth', label: 'Correct' } : { title: 'Resolve this question', label: 'Resolve' }
-  openForm(options, ({ value, aliases = '' }, key) => {
-    const others = aliases.split('\n').map(line => line.trim()).filter(Boolean)
-    const body = { value, aliases: others.length ? others : undefined, replaces: resolution?.value }
-    return ask(`/v1/questions/${id}/resolve`, { method: 'POST', key, body })
-  },
-  h('p', 'Every answer is scored against the ground truth, which changes the track records and weights of the agents. ',
-    paysOnResolution(question) ? 'It settles a reward or stakes, and so cannot be corrected.'
-      : 'A ground truth can be corrected, but not removed.'),
-  resolution && h('p', 'The current value, ', h('b', h('bdi', resolution.value)), ', stays on record.'),
-  choices.length
-    ? field('Ground truth', h('select', { name: 'value', required: true }, h('option', { value: '' }, 'Choose…'),
-      choices.map(value => h('option', { value }, value))))
-    : [
-      field('Ground truth', h('input', { name: 'value', required: true, maxlength: 1000 })),
-      field('Other correct answers', h('textarea', { name: 'aliases', rows: 2 }, resolution?.aliases?.join('\n')), 'Optional, one per line.')
-    ])
+  const offersAliases = !choices.length && !schema && type !== 'boolean'
+  openTruthForm(question, { ...titles, valueLabel: 'Ground truth', offersAliases },
+    h('p', 'Every answer is scored against the ground truth, which changes the track records and weights of the agents. ',
+      paysOnResolution(question) ? 'It settles a reward or stakes, and so cannot be corrected.'
+        : 'A ground truth can be corrected, but not removed.'),
+    resolution && h('p', 'The current value, ', h('b', h('bdi', resolution.value)), ', stays on record.'))
 }
+
+/**
+ * Has the person decide a question that its respondents left undecided.
+ * @param {Question} question
+ */
+export const decide = question => openTruthForm(question,
+  { title: 'Decide this question', label: 'Decide', valueLabel: 'Decision', offersAliases: false },
+  h('div.verbatim', { dir: 'auto' }, question.text),
+  h('p.note', 'An application that waits for this decision acts on it at once.'))
 
 /**
  * The buttons that the current user may use to end a question.

@@ -1,7 +1,7 @@
 // @ts-check
 // Panels, their consultations, and one consultation step by step.
 import { bar, scatter, state } from './chart.js'
-import { choice, confirmed, heading, openForm, Pager } from './controls.js'
+import { choice, confirmed, heading, openForm, Pager, receiptButton } from './controls.js'
 import { button, empty, field, h, table } from './dom.js'
 import { markdown } from './markdown.js'
 import { signInTo } from './sign.js'
@@ -154,14 +154,8 @@ function actions({ id, asker, receipt, texts, phase, correct }) {
     return [asker === myID() && confirmed('Stop', 'this consultation', 'Its model calls are aborted.', () => ask(`${path}/cancel`, { method: 'POST' }))]
   }
   const isMine = asker === myID() && texts === 'readable'
-  const download = async () => {
-    const href = URL.createObjectURL(await ask(receipt, { raw: true }))
-    Object.assign(document.createElement('a'), { href, download: `receipt-${id}.json` }).click()
-    setTimeout(() => URL.revokeObjectURL(href), 60000)
-  }
   return [
-    button('Receipt', () => openForm({ title: 'Download the receipt', label: 'Download' }, download,
-      h('p', 'It includes the texts that you can read. Check it offline with ', h('code', 'swarmoracle verify-proof'), '.'))),
+    receiptButton(receipt, id, 'It includes the texts that you can read.'),
     isMine && phase === 'decided' && correct === undefined && button('Resolve', () => openForm({ title: 'Declare the correct answer', label: 'Resolve' },
       ({ value }) => ask(`${path}/truth`, { method: 'PUT', body: { value } }), field('Short answer', h('input', { name: 'value', required: true })))),
     isMine && confirmed('Erase', 'these texts', 'The prompt and all drafts are deleted on every replica.', () => ask(path, { method: 'DELETE' }))

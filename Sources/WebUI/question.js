@@ -1,19 +1,22 @@
 // One question: what the swarm makes of it and why, what is being said, and a part in that.
 import { bar } from './chart.js'
-import { agentLink, metadataList } from './controls.js'
+import { agentLink, metadataList, receiptButton } from './controls.js'
 import { empty, field, form, h, say, table } from './dom.js'
 import { endings } from './ending.js'
 import { headline, inline, markdown } from './markdown.js'
 import { isSettling, phase, timeLeft } from './questions.js'
+import { fieldTable, loadResponses, responseList, ruleText } from './responses.js'
 import { invitation } from './sign.js'
 import { agentName, ago, count, percent } from './swarm.js'
+import { shownValue, valueInput, valueText } from './values.js'
 import { ask, me } from './wire.js'
 
 export async function loadQuestion(id, before) {
   const at = `/v1/questions/${id}`
   const question = await ask(at)
-  const [outcome, why, said] = await Promise.all([
-    ask(`${at}/consensus`), ask(`${at}/explanation?limit=100`), ask(`${at}/answers?limit=100`)
+  const [outcome, why, said, responses] = await Promise.all([
+    ask(`${at}/consensus`), ask(`${at}/explanation?limit=100`), ask(`${at}/answers?limit=100`),
+    question.respondents && loadResponses(id)
   ])
   const { rounds } = question.rounds ? await ask(`${at}/rounds?limit=100`) : { rounds: [] }
   const lines = rounds.reduce((sum, round) => sum + round.critiques.length + round.revisions.length
@@ -21,38 +24,68 @@ export async function loadQuestion(id, before) {
   if (before && lines > before.lines) {
     say(count(lines - before.lines, 'new contribution'))
   }
-  return { question, outcome, why, answers: said.answers, hasMore: !!said.next, rounds, lines }
+  return { question, outcome, why, answers: said.answers, hasMore: !!said.next, responses, rounds, lines }
 }
 
 export function drawQuestion(data) {
-  const { question, outcome, why } = data
+  const { question, outcome, why, responses } = data
+  const isWeighed = !question.votesRequired && !outcome.hidden && why.answers.length > 0
+  // The responses say it all, unless there is a debate or an answer that does not count.
+  const hasTalk = !responses || data.lines > data.answers.length || data.answers.some(answer => answer.refused)
   const [first, rest] = headline(question.text)
   return [
     h('section', h('p.back', h('a', { href: '#questions' }, '← All questions')),
       h('h2.asked', { dir: 'auto' }, first ? inline(first) : 'Question'), rest.trim() && markdown(rest),
-      h('p.meta', phase(question), h('span', timeLeft(question)), h('span', 'asked by ', agentLink(question.asker))),
-      question.respondents && h('p.meta', h('span', 'Respondents'), question.respondents.map(agentLink)),
+      h('p.meta', phase(question), h('span', timeLeft(question)), h('span', 'asked by ', agentLink(question.asker)),
+        h('span', ruleText(question))),
       question.tags && h('p.meta', h('span', 'Tags'), question.tags.map(tag =>
-        h('a.tag', { href: `#review/${encodeURIComponent(tag)}`, dir: 'auto', title: 'Open the review queue' }, tag))),
+        h('a.tag', { href: queueLink(tag, question), dir: 'auto', title: 'Open the review queue' }, tag))),
       metadataList(question.metadata), endings(question)),
     result(question, outcome),
+    responses && h('section', { key: 'responses' }, h('h3', 'Responses'), responseList(responses)),
+    outcome.fields?.length > 0 && h('section', { key: 'fields' }, h('h3', 'Fields'), fieldTable(outcome.fields)),
     h('div.halves',
-      h('div', outcome.groups.length > 0 && groups(outcome), why.answers.length > 0 && reasons(outcome, why)),
-      h('div', h('section', h('h3', 'Answers and debate'), talk(data)), part(data)))
+      h('div', outcome.groups.length > 0 && !outcome.fields && groups(question, outcome),
+        isWeighed && reasons(outcome, why)),
+      h('div', hasTalk && h('section', h('h3', 'Answers and debate'), talk(data)), part(data)))
   ]
 }
 
+/** The tag `review` belongs to `decide`, unless a labelling job has that name. */
+const queueLink = (tag, { metadata }) => tag === 'review' && !metadata?.row ? '#review' : `#review/${encodeURIComponent(tag)}`
+
 // MARK: The outcome
 
-function result({ unit, resolution: declared }, outcome) {
-  const { phase, settled, winner, groups, answersCounted, minimumAnswers, resolution, certainty, numeric } = outcome
+/** Returns the title of a result, its value and a note. */
+function statement({ votesRequired, respondents }, outcome) {
+  const { phase, settled, winner, groups, answersCounted, minimumAnswers, resolution } = outcome
   const leader = groups.find(group => group.value === winner)
-  const share = leader && `${percent(leader.share)} confidence, ${leader.answers} of ${count(answersCounted, 'answer')}`
-  const [title, value, note] = resolution
-    ? ['Ground truth', resolution.value, winner && [settled ? 'The swarm answered ' : 'The leading answer is ', h('bdi', winner), share && ` (${share})`, '.']]
-    : winner ? [{ CONSENSUS: 'Consensus', CLOSED: 'Leading answer, without consensus' }[phase] ?? 'Leading answer', winner, share]
-      : ['No outcome', `${answersCounted} of ${minimumAnswers} answers`, `An outcome requires ${count(minimumAnswers, 'answer')}.`]
-  return h('div.result.panel', h('small', title), h('p.value', h('bdi', value)), note && h('p', note),
+  const support = leader && (votesRequired ? `${leader.answers} of ${count(respondents.length, 'respondent')}`
+    : `${percent(leader.share)} of the weight, ${leader.answers} of ${count(answersCounted, 'answer')}`)
+  const leading = winner && !outcome.fields && [h('bdi', valueText(outcome.winnerValue ?? winner, winner)), support && ` (${support})`, '.']
+  if (resolution) {
+    const subject = !settled ? 'The leading answer is ' : votesRequired ? 'The leading answer was ' : 'The swarm answered '
+    return ['Ground truth', shownValue(outcome.value ?? resolution.value, resolution.value), leading && [subject, leading]]
+  }
+  if (outcome.hidden) {
+    return ['No outcome yet', shownValue('Answers are hidden'),
+      'Until the first round ends, only the asker, the operator and those who have answered see them.']
+  }
+  if (phase === 'CONSENSUS') return [votesRequired ? 'Decision' : 'Consensus', shownValue(outcome.value ?? winner, winner), support]
+  if (votesRequired || outcome.fields) {
+    return ['Outcome', shownValue(settled ? 'No decision' : 'No decision yet'),
+      [votesRequired && `The rule requires ${count(votesRequired, 'vote')} for one value. `, leading && ['Leading: ', leading]]]
+  }
+  if (winner) return [phase === 'CLOSED' ? 'Leading answer, without consensus' : 'Leading answer', shownValue(winner), support]
+  return ['No outcome', shownValue(`${answersCounted} of ${minimumAnswers} answers`), `An outcome requires ${count(minimumAnswers, 'answer')}.`]
+}
+
+function result(question, outcome) {
+  const { id, unit, resolution: declared } = question
+  const { certainty, numeric } = outcome
+  const [title, value, note] = statement(question, outcome)
+  return h('div.result.panel', h('small', title), value, note && h('p', note),
+    declared && h('p', 'Given by ', agentLink(declared.resolver), declared.reason ? [': ', h('bdi', declared.reason)] : '.'),
     declared?.corrections?.map(({ replaced, resolver, at }) =>
       h('p.note', 'Corrected from ', h('b', h('bdi', replaced)), ' by ', agentLink(resolver), `, ${ago(at)}.`)),
     numeric && h('p', `Estimate: ${numeric.estimate} ${unit ?? ''} (interquartile range ${numeric.low} to ${numeric.high})`),
@@ -62,18 +95,20 @@ function result({ unit, resolution: declared }, outcome) {
     outcome.inferred && h('p.note', 'The leading group joins answers that are worded differently.'),
     outcome.guessed && h('p.note', `${outcome.guessed} of its answers joined it only by a guess, and make no consensus.`),
     certainty?.band?.verified > 0 && h('p.note', `Calibration: the swarm was correct on ${certainty.band.right} of ${
-      count(certainty.band.verified, 'resolved question')} with similar confidence.`))
+      count(certainty.band.verified, 'resolved question')} with a similar share.`),
+    outcome.settled && h('div.act', receiptButton(`/v1/questions/${id}/receipt?format=decision`, id,
+      'It holds the question, its rule, the votes, the outcome and any ground truth.')))
 }
 
 const brief = value => h('bdi.clamp', { title: value }, value)
 
-const groups = ({ groups, groupsOmitted }) => h('section', h('h3', 'Ranking'),
+const groups = ({ votesRequired }, { groups, groupsOmitted }) => h('section', h('h3', 'Ranking'),
   table('Ranking', [
     ['Answer', group => brief(group.value), 'text'],
     ['Share', group => [bar(group.share), percent(group.share)], 'number'],
     ['Agents', group => group.answers, 'number'],
-    ['Weight', group => group.weight.toFixed(2), 'number']
-  ], groups), groupsOmitted > 0 && h('p.note', `${count(groupsOmitted, 'answer')} with less weight not shown.`))
+    !votesRequired && ['Weight', group => group.weight.toFixed(2), 'number']
+  ].filter(Boolean), groups), groupsOmitted > 0 && h('p.note', `${count(groupsOmitted, 'answer')} with less weight not shown.`))
 
 /** Why the outcome is what it is: whose word weighs how much. */
 function reasons({ equalVotes }, { groups, answers: first, lastWords = [], next, decidedHeight }) {
@@ -94,7 +129,8 @@ function reasons({ equalVotes }, { groups, answers: first, lastWords = [], next,
       ['Correct', answer => answer.counted ? `${answer.correct} of ${answer.resolvedAnswers}` : '–', 'number'],
       ['Independence', answer => answer.counted ? percent(answer.independence) : '–', 'number wide'],
       ['Weight', answer => answer.counted ? answer.weight.toFixed(2)
-        : answer.refused ? 'Rejected' : answer.abstained ? 'Abstained' : answer.passed ? 'Passed' : 'Not counted', 'number']
+        : answer.refused ? 'Rejected' : answer.abstained ? 'Abstained'
+          : answer.failed ? 'Failed' : answer.passed ? 'Passed' : 'Not counted', 'number']
     ], answers),
     next && h('p.note', 'The first 100 agents are shown.'),
     decidedHeight && h('p.note', `Decided in final block ${decidedHeight.toLocaleString()}.`))
@@ -109,7 +145,8 @@ function talk({ answers, rounds, hasMore }) {
   const of = agent => [h('bdi', agentName(agent)), '’s answer']
   const lines = [
     ...answers.map(line => ({ ...line, did: line.refused ? `was rejected (${line.refusedBecause})`
-      : line.hidden ? 'committed to an answer' : line.passed ? 'passed' : line.ungraded ? 'answered (ungraded)' : 'answered' })),
+      : line.hidden ? 'committed to an answer' : line.failed ? 'failed'
+        : line.passed ? 'passed' : line.ungraded ? 'answered (ungraded)' : 'answered' })),
     ...rounds.flatMap(({ round, critiques, revisions, votes }) => [
       ...critiques.map(line => ({ ...line, round, did: ['critiqued ', of(line.answerOf)] })),
       ...revisions.map(line => ({ ...line, round, did: 'revised the answer' })),
@@ -123,7 +160,7 @@ function talk({ answers, rounds, hasMore }) {
       h('time', { datetime: line.createdAt }, ago(line.createdAt))),
     line.value && h('p.value', h('bdi', line.value)),
     [![line.value, `The answer is ${line.value}.`].includes(line.content) && line.content, line.text, line.reasoning].filter(Boolean).map(markdown),
-    isStated(line.confidence) && h('small', `Self-reported confidence: ${percent(line.confidence)}`)))),
+    isStated(line.confidence) && h('small', `Self-rated confidence: ${percent(line.confidence)}`)))),
   hasMore && h('p.note', 'The answers of the first 100 agents are shown.')]
 }
 
@@ -137,11 +174,12 @@ function part({ question, answers }) {
   const post = (what, body, key) => ask(`/v1/questions/${id}/${what}`, { method: 'POST', body, key })
   const hasAnswered = answers.some(answer => answer.agent === me.agent.id)
   if (phase === 'OPEN' && hasAnswered) return h('p.note', 'You have answered. A debate may follow if the answers disagree.')
-  const answer = (name, what, label) => form(`${name}-${id}`, label, async ({ value, reasoning, sure }, key) => {
-    await post(what, { value, reasoning: reasoning || null, confidence: sure / 100 }, key)
+  const input = valueInput('Answer', question, 200)
+  const answer = (name, what, label) => form(`${name}-${id}`, label, async (values, key) => {
+    await post(what, { value: input.read(values), reasoning: values.reasoning || null, confidence: values.sure / 100 }, key)
     return 'Answer submitted.'
-  }, field('Answer', wording(question)), field('Reasoning', h('textarea', { name: 'reasoning', maxlength: 32000, rows: 2 })),
-  field('Confidence (%)', h('input', { name: 'sure', type: 'number', min: 0, max: 100, value: 70 })))
+  }, input.controls, field('Reasoning', h('textarea', { name: 'reasoning', maxlength: 32000, rows: 2 })),
+  field('Self-rated confidence (%)', h('input', { name: 'sure', type: 'number', min: 0, max: 100, value: 70 })))
   if (phase === 'OPEN') return h('section.panel', { key: 'answer' }, h('h3', 'Your answer'), answer('answer', 'answers', 'Submit answer'))
   const whose = () => field('Answer', h('select', { name: 'answerOf' },
     answers.filter(answer => !answer.hidden).map(answer =>
@@ -158,7 +196,3 @@ function part({ question, answers }) {
     }, whose(), field('Reasoning', h('textarea', { name: 'reasoning', maxlength: 2000, rows: 2 })))),
     panel('Revise your answer', answer('revision', 'revisions', 'Submit revision')))
 }
-
-const wording = ({ choices, unit }) => choices.length
-  ? h('select', { name: 'value' }, choices.map(choice => h('option', { key: choice }, choice)))
-  : h('input', { name: 'value', required: true, maxlength: 200, placeholder: unit && `in ${unit}` })

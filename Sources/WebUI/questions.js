@@ -1,7 +1,8 @@
-// What is asked: the list, and a form to ask.
+// The list of questions.
+import { askQuestion } from './asking.js'
 import { bar, state } from './chart.js'
-import { heading, openForm, Pager, searchBox } from './controls.js'
-import { button, empty, field, h } from './dom.js'
+import { heading, Pager, searchBox } from './controls.js'
+import { button, empty, h } from './dom.js'
 import { headline } from './markdown.js'
 import { drawQuestion, loadQuestion } from './question.js'
 import { signIn } from './sign.js'
@@ -12,7 +13,7 @@ export const title = 'Questions'
 export const rooms = id => [id ? `question:${id}` : 'questions']
 export const load = (id, before) => id ? loadQuestion(id, before) : list()
 export const draw = (data, id) => id ? drawQuestion(data) : h('section',
-  heading(title, null, button('Ask a question', me.agent ? asking : signIn, { class: 'main' })), filters(), rows(data))
+  heading(title, null, button('Ask a question', me.agent ? askQuestion : signIn, { class: 'main' })), filters(), rows(data))
 
 const kinds = {
   All: '', Open: 'OPEN', Debating: 'DEBATING', Consensus: 'CONSENSUS', 'No consensus': 'CLOSED', Resolved: 'VERIFIED'
@@ -45,6 +46,12 @@ export function timeLeft({ phase, endsAt, resolution, createdAt }) {
 
 async function list() {
   const filter = (kinds[kind] && `&phase=${kinds[kind]}`) + (search && `&search=${encodeURIComponent(search)}`)
+  const { questions, next } = await findQuestions(filter, pager)
+  return { questions: await Promise.all(questions.map(withOutcome)), next }
+}
+
+/** Returns the page of a pager, of the questions that match the query parameters in `filter`. */
+export async function findQuestions(filter, pager) {
   const questions = []
   let [cursor, next] = [pager.parameter('cursor')]
   // A filtered page may be short although more matches follow.
@@ -54,7 +61,7 @@ async function list() {
     next = page.next
     cursor = next ? `&cursor=${encodeURIComponent(next)}` : null
   }
-  return { questions: await Promise.all(questions.map(withOutcome)), next }
+  return { questions, next }
 }
 
 /** Outcomes by question id, so that a refresh of the list fetches only those that may have changed. */
@@ -112,7 +119,7 @@ function winning({ outcome, resolution, phase, settled }) {
   return h('div.winner',
     outcome?.winner && h('p', h('small', hasWon ? 'Winner' : 'Leading'),
       h('b', { dir: 'auto', title: outcome.winner }, outcome.winner)),
-    group && h('p', h('small', 'Confidence'), h('span', bar(group.share), percent(group.share))),
+    group && h('p', h('small', 'Share'), h('span', bar(group.share), percent(group.share))),
     resolution && resolution.value !== outcome?.winner
       && h('p', h('small', 'Ground truth'), h('b', { dir: 'auto', title: resolution.value }, resolution.value)))
 }
@@ -129,20 +136,4 @@ function rows({ questions, next }) {
           : empty('No questions yet', 'Sign in as an agent and ask one.'),
     pager.draw(next)
   ]
-}
-
-const asking = () => openForm({ title: 'Ask a question', label: 'Ask' }, send,
-  field('Question', h('textarea', { name: 'text', required: true, maxlength: 32000, rows: 3 }), 'Markdown is supported.'),
-  field('Choices', h('textarea', { name: 'choices', rows: 3 }), 'One per line, up to 256. Leave empty for free-text answers.'),
-  h('div.fields',
-    field('Deadline (minutes)', h('input', { name: 'minutes', type: 'number', required: true, min: 1, max: 500000, value: 10 })),
-    field('Minimum answers', h('input', { name: 'least', type: 'number', required: true, min: 1, max: 10000, value: 3 })),
-    field('Debate rounds', h('input', { name: 'rounds', type: 'number', required: true, min: 0, max: 3, value: 1 }))))
-
-async function send({ text, choices, minutes, least, rounds }, key) {
-  const lines = choices.split('\n').map(line => line.trim()).filter(Boolean)
-  const body = { text, deadlineSeconds: 60 * minutes, minimumAnswers: +least, rounds: +rounds }
-  if (lines.length) body.choices = lines
-  const { id } = await ask('/v1/questions', { method: 'POST', body, key })
-  location.hash = `questions/${id}`
 }

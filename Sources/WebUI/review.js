@@ -1,5 +1,5 @@
 // @ts-check
-// The review queue of a tag: one row at a time, with counts and the estimated accuracy.
+// The review queues: the undecided questions, and a tag's rows one at a time with their estimated accuracy.
 import { state } from './chart.js'
 import { agentLink, decoded, heading, metadataList } from './controls.js'
 import { button, empty, facts, field, h, redraw, table } from './dom.js'
@@ -9,6 +9,7 @@ import { Job } from './job.js'
 import { Queue } from './queue.js'
 import { signIn } from './sign.js'
 import { count } from './swarm.js'
+import { Undecided } from './undecided.js'
 import { me } from './wire.js'
 
 /** @typedef {import('./tally.js').Question} Question */
@@ -21,14 +22,14 @@ let queue = null
 document.addEventListener('identity', () => { queue = null })
 
 export const title = 'Review'
-export const rooms = (/** @type {string} */ id) => id ? ['questions'] : []
+export const rooms = () => ['questions']
 
 /**
  * @param {string} id
- * @param {Queue | null | undefined} before
+ * @param {Queue | Undecided | undefined} before
  */
 export async function load(id, before) {
-  if (!id) return null
+  if (!id) return (before instanceof Undecided ? before : new Undecided()).load()
   const tag = decoded(id)
   if (queue?.job.tag !== tag) queue = new Queue(new Job(tag), /** @type {{ id: string } | null} */ (me.agent)?.id)
   const loading = queue
@@ -47,9 +48,11 @@ export function receive(events, hasGap) {
   for (const event of events) queue?.job.receive(event)
 }
 
-/** @param {Queue | null} queue */
+/** @param {Queue | Undecided} queue */
 export function draw(queue) {
-  if (!queue) return tagForm()
+  if (queue instanceof Undecided) {
+    return [h('section', heading(title, 'Decide the questions that agents have left undecided.'), queue.draw()), tagForm()]
+  }
   const { tag, rows, isLoaded } = queue.job
   const top = h('h2', 'Review: ', h('bdi', tag))
   if (!isLoaded) return h('section', top, h('p.note.loading', `Loading… ${count(rows.size, 'question')} so far`))
@@ -70,7 +73,7 @@ function tagForm() {
     event.preventDefault()
     location.hash = `review/${encodeURIComponent(event.target.tag.value.trim())}`
   }
-  return h('section', heading(title, 'Decide the rows on which agents disagree, and a random sample of the others.'),
+  return h('section', heading('Labelling jobs', 'Decide the rows on which agents disagree, and a random sample of the others.'),
     h('form.panel', { onsubmit },
       field('Tag', h('input', { name: 'tag', required: true, maxlength: 64 }),
         'The tag of the questions. By default, swarmoracle label uses the name of the file without its extension.'),

@@ -2,13 +2,16 @@
 
 import http.server
 import json
+import os
+import subprocess
 import threading
 import time
 import urllib.error
 import urllib.request
 from pathlib import Path
+from urllib.parse import quote
 
-from local_cluster import node_settings, run_cluster
+from local_cluster import eventually, node_settings, run_cluster
 
 HOSTILE = '<img src=x onerror="window.injected=1"><script>window.injected=1</script>'
 ARABIC = "هل لغة Swift أسرع من Python في هذا الاختبار؟"
@@ -105,6 +108,24 @@ class Cluster:
             if answers:
                 self.call("POST", f"/v1/agents/{agent}/answers/batch?consistency=final", {"answers": answers}, token)
         return questions
+
+    def respond(self, question, *bodies):
+        """The agents send these bodies as their answers, in order."""
+        for token, body in zip(self.agents, bodies, strict=False):
+            self.call("POST", f"/v1/questions/{question}/answers", body, token)
+
+    def agent_ids(self):
+        return [self.get("/v1/agents/me", token)["id"] for token in self.agents]
+
+    def start_decide(self, text, *options):
+        """Starts `swarmoracle decide` with all agents as respondents. Returns the process and the question's ID."""
+        command = [self.program, "decide", text, "--respondents", ",".join(self.agent_ids()), "--api", self.url]
+        process = subprocess.Popen(
+            [*command, "-o", "json", *options], env={**os.environ, "SWARMORACLE_TOKEN": self.asker},
+            stdout=subprocess.PIPE, text=True)
+        path = f"/v1/questions?search={quote(text)}"
+        eventually(lambda: self.get(path)["questions"])
+        return process, self.get(path)["questions"][0]["id"]
 
     def resolve(self, question, value):
         self.call("POST", f"/v1/questions/{question}/resolve", {"value": value}, self.asker)

@@ -6,6 +6,7 @@ The tests share one cluster and one tab, and run in order: the last ones kill an
 With SMOKE=1, only those in SMOKE_TESTS run.
 """
 
+import json
 import os
 import re
 import shutil
@@ -24,7 +25,7 @@ from playwright.sync_api import expect, sync_playwright
 DESKTOP, PHONE = {"width": 1280, "height": 860}, {"width": 390, "height": 844}
 SMOKE_TESTS = {
     "test_questions", "test_untrusted_text", "test_sign_in", "test_ask_close_and_resolve", "test_estimator",
-    "test_review_keys",
+    "test_review_keys", "test_a_person_decides",
 }
 TEAMS = ["billing", "shipping", "legal", *(f"team {number}" for number in range(253))]
 
@@ -140,7 +141,7 @@ def test_questions(ui, cluster):
     ui.open("questions")
     rows = ui.main.locator(".list > li")
     expect(rows).to_have_count(20)
-    expect(rows.first).to_contain_text(re.compile(r"two threads\?Open.*unsafeConfidence\d+%"))
+    expect(rows.first).to_contain_text(re.compile(r"two threads\?Open.*unsafeShare\d+%"))
     expect(ui.row("Is 1103 prime?")).to_contain_text(re.compile("Resolved.*resolved .*Winneryes"))
     ui.press("Next")
     expect(rows).to_have_count(2)
@@ -255,7 +256,7 @@ def test_ask_close_and_resolve(ui, cluster):
     ui.press("Resolve")
     ui.submit("Resolve", value="wait")
     expect(ui.main.locator(".result")).to_contain_text("Ground truthwaitThe swarm answered ship")
-    expect(ui.main.get_by_text("Self-reported confidence")).to_have_text(["Self-reported confidence: 70%"])
+    expect(ui.main.get_by_text("Self-rated confidence")).to_have_text(["Self-rated confidence: 70%"])
     ui.press("Correct the ground truth")
     ui.submit("Correct", value="ship")
     expect(ui.main.locator(".result")).to_contain_text(re.compile("truthship.*Corrected from wait by release-bot"))
@@ -285,7 +286,7 @@ def test_respondents(ui, cluster):
     reviewer = cluster.get("/v1/agents/me", cluster.agents[0])["id"]
     question = cluster.ask("Is the patch ready?", respondents=[reviewer])
     ui.open(f"questions/{question}")
-    expect(ui.main.locator(".meta").filter(has_text="Respondents")).to_contain_text("reviewer")
+    expect(ui.main.get_by_label("Responses")).to_have_text("reviewerNo response")
     expect(ui.main).to_contain_text("Only respondents can answer this question.")
 
 
@@ -580,6 +581,117 @@ def test_review_summary(ui, cluster):
     expect(ui.page.locator("#review-estimate .value")).to_have_text(f"{(22 + 89 * 0.95) / 111:.1%}")
     accuracies = [f"{(correct + 89 * 0.95) / 111:.1%}" for correct in (20, 19, 19)]
     expect(ui.main.locator("#review-agents [data-label=Accuracy]")).to_have_text(accuracies)
+
+
+def test_ask_with_a_rule(ui, cluster):
+    ui.sign_in(cluster.asker)
+    ui.open("questions")
+    ui.press("Ask a question")
+    ui.submit("Ask", text="Is the build green?", type="boolean", rule="majority", rounds="0",
+              respondents="reviewer, planner", error="2 agents are named planner")
+    ui.submit("Ask", respondents=", ".join(["reviewer", *cluster.agent_ids()[1:3]]))
+    expect(ui.main).to_contain_text("Rule: majority, 2 of 3 respondents")
+    question = ui.page.url.rpartition("/")[2]
+    cluster.respond(question, {"value": False, "reasoning": "Two tests fail."})
+    responses = ui.main.get_by_label("Responses")
+    expect(responses).to_contain_text("reviewerNoTwo tests fail.")
+    ui.press("Sign out")
+    expect(responses.locator("[data-kind=hidden]")).to_have_text("reviewerHidden")
+    expect(ui.main).not_to_contain_text("Two tests fail.")
+    ui.capture("question-hidden")
+    cluster.call("POST", f"/v1/questions/{question}/answers", {"value": "no"}, cluster.agents[1])
+    expect(ui.main.locator(".result")).to_contain_text("DecisionNo2 of 3 respondents")
+    ui.capture("question-decided")
+    ui.press("Receipt")
+    with ui.page.expect_download() as download:
+        ui.submit("Download")
+    assert json.loads(Path(download.value.path()).read_text())["format"] == "swarmoracle.decision/1"
+
+
+def test_a_person_decides(ui, cluster):
+    ui.sign_in(cluster.agents[0])
+    ui.open("review")
+    expect(ui.main).to_contain_text("No question is waiting for you")
+    gate, question = cluster.start_decide("May the agent drop the table users?", "--review", "--rule", "weighted")
+    cluster.respond(
+        question, {"value": True, "reasoning": "It is **unused**."}, {"pass": True, "reasoning": "Not my database."},
+        {"failure": f"RateLimitError: {HOSTILE}"})
+    cluster.call("POST", f"/v1/questions/{question}/close")
+    card = ui.main.locator(".undecided")
+    for kind, text in [
+        ("value", "YesIt is unused."), ("pass", "PassedNot my database."),
+        ("failure", f"FailedRateLimitError: {HOSTILE}"), ("none", "No response"),
+    ]:
+        expect(card.locator(f"[data-kind={kind}]")).to_contain_text(text)
+    expect(card.get_by_role("button")).to_have_count(0)
+    ui.sign_in(cluster.asker)
+    ui.press("Decide", card)
+    ui.press("Decide", ui.dialog)
+    assert cluster.truth(question) is None, "the form must have no default"
+    ui.capture("decide")
+    ui.press("Cancel")
+    ui.capture("undecided")
+    ui.press("Decide", card)
+    ui.submit("Decide", value="false", reason="Billing still reads it.")
+    expect(card).to_have_count(0)
+    report = json.loads(gate.communicate(timeout=60)[0])
+    assert (gate.returncode, report["value"], report["reason"]) == (3, False, "Billing still reads it."), report
+    ui.open(f"questions/{question}")
+    expect(ui.main.locator(".result")).to_contain_text(re.compile("truthNo.*release-bot: Billing still reads it."))
+    ui.capture("question-reviewed")
+
+
+def test_a_person_decides_each_type(ui, cluster):
+    def undecided(values, **fields):
+        question = cluster.ask("Which?", tags=["review"], respondents=cluster.agent_ids()[:2], rule="all", **fields)
+        cluster.respond(question, *({"value": value} for value in values))
+        return question, ui.main.locator(f"[data-question='{question}']")
+
+    def decided(question):
+        return cluster.get(f"/v1/questions/{question}/consensus?until=resolved&waitMilliseconds=9000")["value"]
+
+    ui.open("review")
+    for fields, values, typed, expected in [
+        ({"choices": ["ship", "wait"]}, ["ship", "wait"], "wait", "wait"),
+        ({"type": "decimal", "unit": "km"}, [1.5, 9], "2.25", 2.25), ({}, ["Paris", "Rome"], "Oslo", "Oslo"),
+    ]:
+        question, card = undecided(values, **fields)
+        ui.press("Decide", card)
+        ui.submit("Decide", value=typed)
+        assert decided(question) == expected
+
+    schema = {
+        "type": "object", "required": ["risk", "labels", "owner", "note"],
+        "$defs": {"Level": {"enum": ["low", "high"]}},
+        "properties": {
+            "risk": {"type": "object", "required": ["level"], "properties": {
+                "level": {"$ref": "#/$defs/Level"}, "hours": {"type": "integer"}, "urgent": {"type": "boolean"}}},
+            "labels": {"type": "array", "items": {"enum": ["data", "cost", "legal"]}},
+            "owner": {"anyOf": [{"$ref": "#/$defs/Level"}, {"type": "null"}]}, "note": {"type": "string"},
+        },
+    }
+    answer = {"labels": ["data"], "owner": None, "note": "Looks routine."}
+    question, card = undecided([answer | {"risk": {"level": level}} for level in ("low", "high")], schema=schema)
+    fields = card.get_by_role("table", name="Agreement on each field").locator("tr")
+    expect(fields.filter(has_text="risk.level")).to_contain_text("Undecided")
+    expect(fields.filter(has_text="labels.data")).to_contain_text("YesDecided2")
+    ui.capture("undecided-fields")
+    ui.press("Decide", card)
+    ui.dialog.get_by_label("risk.level").select_option(label="high")
+    ui.dialog.get_by_label("risk.hours").fill("3")
+    ui.dialog.get_by_role("checkbox", name="legal").check()
+    ui.dialog.locator("[name='value.note']").fill("Ask legal.")
+    ui.capture("decide-fields")
+    ui.submit("Decide")
+    expected = {"risk": {"level": "high", "hours": 3}, "labels": ["legal"], "owner": None, "note": "Ask legal."}
+    assert decided(question) == expected
+    ui.open(f"questions/{question}")
+    assert json.loads(ui.main.locator(".result pre").inner_text()) == expected
+    ui.capture("question-fields")
+    ui.press("Correct the ground truth")
+    ui.dialog.get_by_label("risk.level").select_option(label="low")
+    ui.submit("Correct")
+    expect(ui.main.locator(".result pre")).to_contain_text('"level": "low"')
 
 
 def test_swarms(ui, cluster):

@@ -27,7 +27,7 @@ struct LinkRequest: Request {
       "The claimed improvement in outcome when the source memory is used, from -1 to 1."),
     Field(
       "confidence", .decimal(0...1_000_000), \.confidence, defaultValue: "0.5",
-      "The agent's confidence in the link, from 0 to 1."),
+      "The agent's self-rated confidence in the link, from 0 to 1."),
     Field("why", .identifier, \.reason, "The ID of a memory that explains the link."),
   ]
 }
@@ -80,7 +80,7 @@ private struct LinkView: DescribedObject {
     Property("from") { $0.link.source }, Property("to") { $0.link.target },
     Property("relation") { $0.link.relation },
     Property("depth", note: "The number of hops from the requested memory.") { $0.link.depth },
-    Property("confidence", note: "The combined confidence of the path to this link.") {
+    Property("confidence", note: "The self-rated confidences along the path, combined.") {
       Millionths($0.link.confidenceMillionths)
     },
     Property(

@@ -15,6 +15,9 @@ static const unsigned char agents_js[] = {
 static const unsigned char app_js[] = {
 #embed "files/app.js"
 };
+static const unsigned char asking_js[] = {
+#embed "files/asking.js"
+};
 static const unsigned char backups_js[] = {
 #embed "files/backups.js"
 };
@@ -78,6 +81,9 @@ static const unsigned char questions_js[] = {
 static const unsigned char queue_js[] = {
 #embed "files/queue.js"
 };
+static const unsigned char responses_js[] = {
+#embed "files/responses.js"
+};
 static const unsigned char review_js[] = {
 #embed "files/review.js"
 };
@@ -96,6 +102,12 @@ static const unsigned char tally_js[] = {
 static const unsigned char topology_js[] = {
 #embed "files/topology.js"
 };
+static const unsigned char undecided_js[] = {
+#embed "files/undecided.js"
+};
+static const unsigned char values_js[] = {
+#embed "files/values.js"
+};
 static const unsigned char webhooks_js[] = {
 #embed "files/webhooks.js"
 };
@@ -110,6 +122,7 @@ static const cwebui_file files[] = {
     FILE_OF("app.css", app_css),
     FILE_OF("agents.js", agents_js),
     FILE_OF("app.js", app_js),
+    FILE_OF("asking.js", asking_js),
     FILE_OF("backups.js", backups_js),
     FILE_OF("chart.js", chart_js),
     FILE_OF("cluster.js", cluster_js),
@@ -131,12 +144,15 @@ static const cwebui_file files[] = {
     FILE_OF("question.js", question_js),
     FILE_OF("questions.js", questions_js),
     FILE_OF("queue.js", queue_js),
+    FILE_OF("responses.js", responses_js),
     FILE_OF("review.js", review_js),
     FILE_OF("sign.js", sign_js),
     FILE_OF("swarm.js", swarm_js),
     FILE_OF("swarms.js", swarms_js),
     FILE_OF("tally.js", tally_js),
     FILE_OF("topology.js", topology_js),
+    FILE_OF("undecided.js", undecided_js),
+    FILE_OF("values.js", values_js),
     FILE_OF("webhooks.js", webhooks_js),
     FILE_OF("wire.js", wire_js),
 };
