@@ -17,7 +17,6 @@ struct OneRuleSetTests {
   @Test(
     arguments: servedVersions,
     [
-      (#","type":"integer""#, ["5", "5 lakhs", "5 lakhs"], "CLOSED"),
       (#","type":"integer""#, ["5", "five", "5."], "CONSENSUS"),
       ("", ["Yes", "Yes, it is 90 days.", "Yes, it is 14 days."], "CLOSED"),
     ])

@@ -54,6 +54,30 @@ import Testing
     }
   }
 
+  @Test(arguments: [
+    (["yes", "no"], ["Yes, but not on production", "Yes... actually no", "yes?", "no (unless…)"]),
+    (["approve", "reject"], ["approve, but later", "approve?", "!approve", "~~approve~~"]),
+    (
+      ["approve", "reject"], ["<answer>approve</answer> if empty", "If so. Final answer: approve"]
+    ),
+    (["Sydney", "Canberra"], ["B) Canberra, or Sydney", "B) Canberra?", "Canberra (I guess)"]),
+    (["A) Sydney", "B) Canberra"], ["B?", "B, or A", "B) or A)"]),
+    (["fear", "neutral"], ["fear, neutral", "fear/neutral", "not fear"]),
+    (["1", "2", "3"], ["about 2", "~2", "2 or more", "2?", "2+", "2%"]),
+    (["Yes, ship it", "No, wait"], ["Yes, but wait", "Yes, ship it?"]),
+  ])
+  func `a qualified answer names no choice`(choices: [String], answers: [String]) {
+    let form = AnswerFormat.inferred(from: choices)
+    for answer in answers {
+      #expect(form.choice(named: answer, among: choices) == nil, "\(answer)")
+    }
+  }
+
+  @Test(arguments: ["No, it is not.", "I think <answer>no</answer>", "Hm.\nFinal answer: no"])
+  func `a panel's draft may have words around its choice`(draft: String) {
+    #expect(AnswerFormat(.boolean).choice(inDraft: draft, among: ["Yes", "No"]) == 1)
+  }
+
   // MARK: Properties
 
   private static let parts = [

@@ -135,7 +135,7 @@ import Testing
   }
 
   @Test func `keys match their golden values`() {
-    let keys = AnswerFormat.Kind.allCases.map { AnswerFormat($0).key(of: "2026").description }
+    let keys = AnswerFormat.Kind.scalars.map { AnswerFormat($0).key(of: "2026").description }
     #expect(
       keys == [
         "2e4c4879-7b0a-b464-ba2b-946b89517d19", "5fe14c82-1444-9be2-0504-1376c5547f94",

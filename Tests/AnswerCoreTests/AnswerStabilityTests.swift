@@ -16,7 +16,9 @@ import Testing
   ]
 
   private static func expectStable(_ text: String, _ kinds: [AnswerFormat.Kind]) {
-    for form in Set(kinds.flatMap { [AnswerFormat($0), AnswerFormat($0).lenient] }) {
+    for form in Set(
+      kinds.flatMap { [AnswerFormat($0), AnswerFormat($0).lenient, AnswerFormat($0).bare] })
+    {
       let kind = form.type
       guard form.fault(in: text) == nil else { continue }
       let once = form.text(of: text)

@@ -11,6 +11,13 @@ import Testing
     #expect(AnswerFormat(.date).firstClause == AnswerFormat(.date))
   }
 
+  @Test func `bare forms and failures need version 10`() {
+    let forms = [AnswerFormat.Kind.boolean, .integer, .short].map { AnswerFormat($0) }
+    #expect(forms.map { $0.bare(under: 9).type.rawValue } == [2, 13, 15])
+    #expect(forms.map { $0.bare(under: 10).type.rawValue } == [20, 21, 15])
+    #expect([9, 10].map(AnswerFormat.failure(under:)) == [.pass, .failure])
+  }
+
   @Test func `there is a grace period from version 3`() {
     #expect((1...4).map(QuestionLifecycle.gracePeriod(under:)) == [0, 0, 500, 500])
   }

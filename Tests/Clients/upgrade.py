@@ -25,7 +25,6 @@ ROUNDS = 5 if HAS_PREVIOUS else 2
 # Questions with answers that agree only under lenient matching.
 DISPUTES = [
     ("Is there a notice period?", "short", ["Yes", "Yes, it is 90 days.", "Yes, it is 14 days."]),
-    ("How many rupees does it cost?", "integer", ["5", "5 lakhs", "5 lakhs"]),
 ]
 
 

@@ -63,6 +63,44 @@ import Testing
     #expect(bodies == Array(repeating: #"{"pass":true}"#, count: 3))
   }
 
+  /// Runs a script as the respondent of a question whose node refuses the value `maybe`, and
+  /// returns the bodies that the agent posts.
+  private static func responses(of script: String, type: String = "boolean") throws -> [String] {
+    let item = FakeWork.Item("q", fields: #", "respondents": ["a1"], "type": "\#(type)""#)
+    let invalid = #"{"type": "/problems/invalid", "detail": "value is neither yes nor no"}"#
+    let server = try FakeServer { request in
+      FakeWork.response(to: request, [item])
+        ?? (request.body.contains("maybe") ? (422, invalid) : (201, "{}"))
+    }
+    defer { server.stop() }
+    var agent = ProgramAgent(settings(server, "read -r line; " + script)) { _ in }
+    _ = try agent.runOnce()
+    return server.requests.filter { $0.method == "POST" }.map(\.body)
+  }
+
+  @Test(arguments: [
+    ("exit 3", #"{"failure":"the program exited with status 3"}"#),
+    (#"echo '{"failure": "no backup"}'"#, #"{"failure":"no backup"}"#),
+    (#"echo '{"pass": true, "reasoning": "Not mine"}'"#, #"{"pass":true,"reasoning":"Not mine"}"#),
+  ])
+  func `a respondent submits its error, or its reason to pass`(script: String, body: String) throws
+  {
+    #expect(try Self.responses(of: script) == [body])
+  }
+
+  @Test func `an invalid value is retried once, with the error`() throws {
+    let learner = #"case "$line" in *rejected*neither*) echo no;; *) echo maybe;; esac"#
+    let maybe = #"{"value":"maybe"}"#
+    #expect(try Self.responses(of: learner) == [maybe, #"{"value":"no"}"#])
+    let failure = #"{"failure":"the program wrote no valid answer: value is neither yes nor no"}"#
+    #expect(try Self.responses(of: "echo maybe") == [maybe, maybe, failure])
+  }
+
+  @Test func `a structured value is submitted as JSON`() throws {
+    let bodies = try Self.responses(of: #"echo '{"value": {"safe": true}}'"#, type: "structured")
+    #expect(bodies == [#"{"value":{"safe":true}}"#])
+  }
+
   @Test func `continues after runs that produce no answer`() throws {
     let server = try Self.server()
     defer { server.stop() }

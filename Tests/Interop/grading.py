@@ -85,7 +85,7 @@ class Grading(ClusterCase):
             self.until(lambda question=question: self.outcome(question)["phase"] == "CONSENSUS")
         reasons = ["Cosmic rays", "The disk was full", "The log disk was nearly full", "The log rotated"]
         self.assertEqual(self.outcome(self.ask(agents, reasons, text="Why did it crash?"))["winner"], reasons[2])
-        numeric = self.outcome(self.ask(agents, ["0.3", "30%", "0.36", "90%", "29%"], type="decimal"))["numeric"]
+        numeric = self.outcome(self.ask(agents, ["0.3", "3/10", "0.36", "0.9", ".29"], type="decimal"))["numeric"]
         self.assertEqual((numeric["estimate"], numeric["trimmedMean"]), (0.3, 0.32))
         for _ in range(3):
             self.resolve(self.ask(agents, ["Canberra"] * 2), "Canberra")

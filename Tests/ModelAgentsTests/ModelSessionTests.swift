@@ -73,7 +73,7 @@ struct ModelSessionTests {
   @Test func `an unusable answer is retried once, with the reason`() throws {
     let (results, requests) = try ask((200, chat(#"{"answer": "a lot"}"#)), Self.answer)
     #expect(
-      results == ["1250"] && requests.last?.compactText.contains("not of type integer") == true)
+      results == ["1250"] && requests.last?.compactText.contains("is not a number") == true)
     #expect(try ask((200, chat(#"{"answer": null}"#))).requests.count == 1)
   }
 

@@ -28,13 +28,32 @@ struct ReplyReaderTests {
     "{\"answer\": \"Canberra\"\n \"confidence\": 1}", #"{"reply": {"answer": "Canberra"}}"#,
     "<think>Is it {\"answer\": \"Sydney\"}? No.</think>{\"answer\": \"Canberra\"}",
     "It is Sydney, I think. No.</think>\n\nCanberra", "**Canberra**", "1", "1.", "a)", "Option A",
-    "1. Canberra", "The answer is Canberra.", "**Answer:** canberra\n\nSydney is larger.",
-    "Canberra, since 1913.", "Canberra\n\nIt was built for that.", "$\\boxed{\\text{Canberra}}$",
+    "1. Canberra", "The answer is Canberra.", "Sydney is larger.\n\n**Answer:** canberra",
+    "<answer>Canberra</answer>", "$\\boxed{\\text{Canberra}}$",
     #"{"answer": "…", "confidence": …, "reasoning": "…"}"# + "\n" + #"{"answer": "Canberra"}"#,
     "<|channel|>analysis<|message|>Sydney?<|end|><|channel|>final<|message|>Canberra<|return|>",
   ])
   func `a choice is recognized in many reply formats`(reply: String) {
     #expect(read(reply, capital) == "Canberra", "\(reply)")
+  }
+
+  @Test(arguments: [
+    "**Answer:** canberra\n\nSydney is larger.", "Canberra, since 1913.",
+    "Canberra\n\nIt was built for that.", #"{"answer": "Canberra, but only in winter"}"#,
+    "I doubt that the answer is Canberra", "\\boxed{Canberra} at best",
+  ])
+  func `only a panel's draft may have words that could qualify its choice`(reply: String) throws {
+    #expect(read(reply, capital).contains("not one of the choices"))
+    #expect(try ReplyReader(capital, isDraft: true).read(reply).value == "Canberra")
+  }
+
+  @Test func `prose before a value on the last line is kept as its reasoning`() throws {
+    let reader = ReplyReader(AskedQuestion(id: "q", text: "How many?", type: "integer"))
+    let answer = try reader.read("Six times seven.\nSo the final answer is 42.")
+    #expect(answer.value == "So the final answer is 42" && answer.reasoning == "Six times seven.")
+    for reply in ["Answer: 42\nOr more.", "\\boxed{41}\n42", #"{"answer": "42 or more"}"#] {
+      #expect(throws: ModelFault.self, "\(reply)") { try reader.read(reply) }
+    }
   }
 
   @Test(arguments: [
@@ -101,7 +120,7 @@ struct ReplyReaderTests {
     let halves = AskedQuestion(id: "q", text: "How much?", choices: ["1.5", "2.5"])
     #expect(read("{\"answer\": 1}", halves).contains("not one of the choices"))
     let yesNo = AskedQuestion(id: "q", text: "Is it so?", choices: ["Yes", "No"])
-    #expect(read("No, it is not.", yesNo) == "No")
+    #expect(read("false", yesNo) == "No")
     #expect(read("Nobody knows", yesNo).contains("not one of the choices"))
   }
 

@@ -112,7 +112,7 @@ struct OutcomeTests {
   @Test func `the asker or the operator closes a question, which then has its estimate`() throws {
     let fixture = try Fixture(voters: 2, agents: 6)
     let path = try fixture.ask(
-      #","type":"integer""#, answers: ["98", "101", "$103", "5000", "5000"])
+      #","type":"integer""#, answers: ["98", "101", "103.0", "5000", "5000"])
     #expect(try fixture.send(path + "/close", "", by: fixture.agents[1]).status == 403)
     let closed = try fixture.post(path + "/close", "{}", by: fixture.agents[0])
     #expect(closed["phase"] == "CLOSED" && closed["settled"]?.bool == true)

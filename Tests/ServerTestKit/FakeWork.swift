@@ -7,8 +7,11 @@ package enum FakeWork {
     let question: String
     let text: String
     let round: Int
+    /// Further fields of the question, each after a comma.
+    let fields: String
 
-    package init(_ question: String, text: String = "Why?", round: Int = 0) {
+    package init(_ question: String, text: String = "Why?", round: Int = 0, fields: String = "") {
+      self.fields = fields
       self.question = question
       self.text = text
       self.round = round
@@ -17,7 +20,7 @@ package enum FakeWork {
     var id: String { "\(question)-\(round)" }
 
     var json: String {
-      let view = #"{"id": "\#(question)", "text": "\#(text)"}"#
+      let view = #"{"id": "\#(question)", "text": "\#(text)"\#(fields)}"#
       return #"{"id": "\#(id)", "round": \#(round), "question": \#(view)}"#
     }
   }

@@ -22,26 +22,34 @@ extension AnswerFormat {
     return AnswerFormat(.choice)
   }
 
-  /// Returns the index of the choice that an answer names; `nil` if none or several match.
+  /// Returns the index of the choice that an answer names; `nil` if none or several match, or if
+  /// the answer has other words, which could qualify the choice.
   ///
   /// `canberra.`, `**Canberra**`, `The answer is Canberra` and `B) Canberra` all match `Canberra`,
   /// the last only if that is the second choice. A difference between choices is never normalized
   /// away: given `Co` and `CO`, `co` matches neither.
   package func choice(named answer: String, among choices: [String]) -> Int? {
-    if let index = choices.firstIndex(where: { $0.utf8.elementsEqual(answer.utf8) }) {
-      return index
-    }
-    let tagged = AnswerTags.content(of: answer)
-    if let index = choice(spelled: tagged, among: choices) { return index }
-    let last = ProseText.finalAnswer(in: tagged)
-    return last.utf8.count < tagged.utf8.count ? choice(spelled: last, among: choices) : nil
+    choices.firstIndex { $0.utf8.elementsEqual(answer.utf8) }
+      ?? choice(spelled: answer, among: choices, isBare: true)
   }
 
-  private func choice(spelled answer: String, among choices: [String]) -> Int? {
+  /// Returns the index of the choice in a panel's draft, which may also have reasoning around a
+  /// marked answer, or a remark after yes or no.
+  package func choice(inDraft answer: String, among choices: [String]) -> Int? {
+    if let index = choice(named: answer, among: choices) { return index }
+    let tagged = AnswerTags.content(of: answer)
+    if let index = choice(spelled: tagged, among: choices, isBare: false) { return index }
+    let last = ProseText.finalAnswer(in: tagged)
+    guard last.utf8.count < tagged.utf8.count else { return nil }
+    return choice(spelled: last, among: choices, isBare: false)
+  }
+
+  private func choice(spelled answer: String, among choices: [String], isBare: Bool) -> Int? {
     // For a boolean, `1` could mean either the first choice or true.
     let bare = BareText.bytes(of: PlainText.bytes(of: answer))
     if kind == .boolean && bare.allSatisfy(ASCII.isDigit) { return nil }
-    if kind != .choice, let target = try? canonical(answer),
+    let mayBeQualified = isBare && self.bare.fault(in: answer) != nil
+    if kind != .choice, !mayBeQualified, let target = try? canonical(answer),
       let index = choices.firstIndex(where: { (try? canonical($0)) == target })
     {
       // An unparsable answer may still name a choice by its letter.
@@ -76,9 +84,13 @@ extension AnswerFormat {
     return find(answer, among: choices, [{ Array(bare($0)) }, { PlainText.folded(bare($0)) }])
   }
 
-  /// Matches by the canonical short text, then by words.
+  /// Matches by the canonical short text, then by words. These ignore a question mark and
+  /// `about`, so an answer with either does not match.
   private static func find(loosely answer: String, among choices: [String]) -> ChoiceMatch {
-    find(
+    let bare = BareText.bytes(of: PlainText.bytes(of: answer))
+    let isHedged = bare.contains(0x3f) || WrittenAmount.withoutHedge(bare).count < bare.count
+    if isHedged { return .none }
+    return find(
       answer, among: choices,
       [
         ShortText.bytes,

@@ -1,4 +1,5 @@
 internal import Crypto
+internal import JSONText
 internal import Primitives
 
 /// The form of answer that a question expects, which defines when two answers are equivalent.
@@ -10,6 +11,8 @@ internal import Primitives
 package struct AnswerFormat: Hashable, Sendable {
   /// The form of a pass, which is valid for any question.
   package static let pass = AnswerFormat(TypeCode(.exact, .pass))
+  /// The form of an agent's report that it could not answer, which is valid for any question.
+  package static let failure = AnswerFormat(TypeCode(.exact, .failure))
   /// The largest tolerance: a billion.
   package static let toleranceMax: UInt64 = 1_000_000_000_000_000
 
@@ -31,6 +34,11 @@ package struct AnswerFormat: Hashable, Sendable {
     case free = 7
     /// A text in which case and punctuation count, such as the output of a program.
     case exact = 8
+    /// A JSON value that fits the question's schema. Its canonical form needs no schema.
+    case structured = 19
+
+    /// The types whose answers are one text and need no schema.
+    package static let scalars = allCases.filter { $0 != .structured }
 
     /// The type's name in the API.
     package var name: String {
@@ -43,6 +51,7 @@ package struct AnswerFormat: Hashable, Sendable {
       case .short: "short"
       case .free: "free"
       case .exact: "exact"
+      case .structured: "structured"
       }
     }
 
@@ -51,7 +60,7 @@ package struct AnswerFormat: Hashable, Sendable {
       switch self {
       case .choice: hasChoices
       case .boolean, .integer, .decimal, .date: true
-      case .short, .free, .exact: !hasChoices
+      case .short, .free, .exact, .structured: !hasChoices
       }
     }
 
@@ -59,7 +68,7 @@ package struct AnswerFormat: Hashable, Sendable {
     package var isNumber: Bool {
       switch self {
       case .integer, .decimal: true
-      case .choice, .boolean, .date, .short, .free, .exact: false
+      case .choice, .boolean, .date, .short, .free, .exact, .structured: false
       }
     }
   }
@@ -71,17 +80,25 @@ package struct AnswerFormat: Hashable, Sendable {
     case firstClause
     /// See `Reply`.
     case wholeAnswer
+    /// A boolean or a number with nothing beside it that could qualify it.
+    case bare
     case pass
+    case failure
+    /// A structured answer whose fields are decided one by one.
+    case byField
   }
 
-  /// The encoding of a type in operations, rows and keys: its kind's raw value, or 9 and above for
-  /// the other rules.
+  /// The encoding of a type in operations, rows and keys: its position in `all`, from 1. For the
+  /// canonical rule, that is its kind's raw value.
   package struct TypeCode: RawRepresentable, Hashable, Sendable {
-    private static let all: [TypeCode] =
-      Kind.allCases.map { TypeCode($0, .canonical) }
-      + [Rule.firstClause, .wholeAnswer].flatMap { rule in
-        [Kind.integer, .decimal, .short, .free].map { TypeCode($0, rule) }
-      } + [TypeCode(.exact, .pass)]
+    private static let runs: [(rule: Rule, kinds: [Kind])] = [
+      (.canonical, [.choice, .boolean, .integer, .decimal, .date, .short, .free, .exact]),
+      (.firstClause, [.integer, .decimal, .short, .free]),
+      (.wholeAnswer, [.integer, .decimal, .short, .free]),
+      (.pass, [.exact]), (.failure, [.exact]), (.canonical, [.structured]),
+      (.bare, [.boolean, .integer, .decimal]), (.byField, [.structured]),
+    ]
+    private static let all = runs.flatMap { run in run.kinds.map { TypeCode($0, run.rule) } }
 
     fileprivate let kind: Kind
     let rule: Rule
@@ -130,7 +147,33 @@ package struct AnswerFormat: Hashable, Sendable {
   package var isLenient: Bool { type.rule == .firstClause || readsWholeAnswer }
 
   /// Whether matching reads the whole answer, and agents can pass.
-  package var readsWholeAnswer: Bool { type.rule == .wholeAnswer }
+  package var readsWholeAnswer: Bool { type.rule == .wholeAnswer || isBare && kind.isNumber }
+
+  /// Whether a value is valid only if nothing else in it could qualify it.
+  package var isBare: Bool { type.rule == .bare }
+
+  /// Whether this is the form of a response without a value, which no question has.
+  package var isPassOrFailure: Bool { type.rule == .pass || type.rule == .failure }
+
+  /// The form of a new question without choices: booleans and numbers are bare, and texts lenient.
+  package var bare: AnswerFormat {
+    guard kind.isNumber || kind == .boolean else { return lenient }
+    var form = self
+    form.type = TypeCode(kind, .bare)
+    return form
+  }
+
+  /// Whether structured answers are decided field by field, and not compared whole.
+  package var isByField: Bool { type.rule == .byField }
+
+  /// The structured form that is decided field by field; the form itself for another kind.
+  package var byField: AnswerFormat {
+    kind == .structured ? AnswerFormat(TypeCode(kind, .byField)) : self
+  }
+
+  /// The type that ends the keys of a lenient form. Bare numbers use that of lenient ones: a new
+  /// tag would change how the stored keys are read that end in it by chance.
+  var keyTag: TypeCode { isBare ? lenient.type : type }
 
   /// The lenient variant of this form; the form itself if its kind has none.
   package var lenient: AnswerFormat { lenient(by: .wholeAnswer) }
@@ -145,6 +188,7 @@ package struct AnswerFormat: Hashable, Sendable {
   /// Returns the part of a text that is the answer.
   package func content(of text: String) -> String {
     guard isLenient else { return text }
+    if isBare { return ProseText.withoutNumberPadding(text) }
     let tagged = AnswerTags.content(of: text)
     return readsWholeAnswer
       ? ProseText.withoutNumberPadding(ProseText.finalAnswer(in: tagged)) : tagged
@@ -157,7 +201,7 @@ package struct AnswerFormat: Hashable, Sendable {
   }
 
   /// Returns an answer's canonical form and, for a lenient numeric form, its number.
-  private func parse(
+  func parse(
     _ answer: String
   ) throws(AnswerFault) -> (canonical: [UInt8], number: LenientNumber?) {
     let text = content(of: answer)
@@ -165,7 +209,8 @@ package struct AnswerFormat: Hashable, Sendable {
     switch kind {
     case .choice: return (exact(text), nil)
     case .exact: return (AnswerFormat.withoutTrailingSpace(exact(text)), nil)
-    case .boolean: return (try BooleanAnswer.bytes(of: text), nil)
+    case .boolean: return (try BooleanAnswer.bytes(of: text, isBare: isBare), nil)
+    case .structured: return (try StructuredText.value(of: text).compact, nil)
     case .integer, .decimal:
       guard isLenient else { return (try MeasuredNumber.bytes(of: text, in: self), nil) }
       let number = try LenientNumber(text, in: self)
@@ -184,7 +229,7 @@ package struct AnswerFormat: Hashable, Sendable {
 
   /// Returns the canonical form for display, or the answer itself if it is invalid.
   package func text(of answer: String) -> String {
-    if type.rule == .pass { return "" }
+    if isPassOrFailure { return "" }
     return (try? canonical(answer)).map { String(decoding: $0, as: UTF8.self) } ?? answer
   }
 
@@ -193,7 +238,7 @@ package struct AnswerFormat: Hashable, Sendable {
   package func isAmbiguous(_ answer: String) -> Bool {
     switch kind {
     case .short, .free: ShortText.isAmbiguous(answer)
-    case .choice, .boolean, .integer, .decimal, .date, .exact: false
+    case .choice, .boolean, .integer, .decimal, .date, .exact, .structured: false
     }
   }
 
@@ -202,7 +247,7 @@ package struct AnswerFormat: Hashable, Sendable {
     switch kind {
     // Any text is valid.
     case .choice, .short, .free, .exact: return nil
-    case .boolean, .integer, .decimal, .date: break
+    case .boolean, .integer, .decimal, .date, .structured: break
     }
     do throws(AnswerFault) {
       _ = try canonical(text)
@@ -216,7 +261,7 @@ package struct AnswerFormat: Hashable, Sendable {
   ///
   /// Answers of different forms never share a key, whatever their text.
   package func key(of text: String) -> AnswerKey {
-    if type.rule == .pass { return .pass }
+    if isPassOrFailure { return type.rule == .pass ? .pass : .failure }
     // An invalid answer is keyed verbatim; operations that contain one are rejected.
     let (canonical, number) = (try? parse(text)) ?? (exact(text), nil)
     if isLenient, canonical == Abstention.canonical { return .abstention }
@@ -226,7 +271,7 @@ package struct AnswerFormat: Hashable, Sendable {
       bytes += ProseText.uppercaseOptions(in: content(of: text))
     }
     let key = AnswerKey(truncating: Blake2b.hash(bytes + canonical, .answerKey))
-    if let number { return NumberKey.key(of: number, hash: key.low, type: type) }
+    if let number { return NumberKey.key(of: number, hash: key.low, type: keyTag) }
     return kind == .free || isLenient && kind == .short ? key.tagged(type) : key
   }
 
@@ -245,9 +290,14 @@ extension AnswerKey {
   package static let abstention = AnswerKey(high: 0, low: 1 << 8)
   /// The key of a pass, which counts only toward the number of answers that a question awaits.
   package static let pass = AnswerKey(high: 0, low: 2 << 8)
+  /// The key of a failure, which counts like a pass.
+  package static let failure = AnswerKey(high: 0, low: 3 << 8)
 
-  /// Whether this is neither an abstention nor a pass.
-  package var isVote: Bool { self != .abstention && self != .pass }
+  /// Whether this is the key of a response without a value.
+  package var isPassOrFailure: Bool { self == .pass || self == .failure }
+
+  /// Whether this is neither an abstention, a pass nor a failure.
+  package var isVote: Bool { self != .abstention && !isPassOrFailure }
 
   /// Returns the key with a type in its last byte, so that code reading an answer without its
   /// question can tell whether it needs the text or the number.
@@ -255,8 +305,10 @@ extension AnswerKey {
     AnswerKey(high: high, low: low & ~0xff | UInt64(type.rawValue))
   }
 
-  /// The type in the last byte. An untagged key can yield any type by chance.
+  /// The type in the last byte. An untagged key can yield any type by chance, but never a bare
+  /// one; see `AnswerFormat.keyTag`.
   var tag: AnswerFormat.TypeCode? {
-    AnswerFormat.TypeCode(rawValue: UInt8(truncatingIfNeeded: low))
+    let type = AnswerFormat.TypeCode(rawValue: UInt8(truncatingIfNeeded: low))
+    return type?.rule == .bare ? nil : type
   }
 }

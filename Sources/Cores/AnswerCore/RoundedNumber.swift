@@ -143,7 +143,7 @@ extension AnswerFormat {
   /// Returns the number embedded in `key`; `nil` unless this format `isEstimated` and the key has
   /// its tag.
   package func number(of key: AnswerKey) -> RoundedNumber? {
-    isEstimated && key.tag == type ? key.number : nil
+    isEstimated && key.tag == keyTag ? key.number : nil
   }
 }
 

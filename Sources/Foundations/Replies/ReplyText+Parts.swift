@@ -47,6 +47,16 @@ extension ReplyText {
     return answer.isEmpty || answer == reply.trimmed ? nil : String(answer)
   }
 
+  /// Strips a leading reasoning block, and `<answer>` tags that enclose all the rest. Unlike
+  /// `untagged`, it keeps any other text, which could qualify the answer.
+  package static func withoutEnclosingTags(_ reply: String) -> String {
+    guard reply.utf8.contains(where: "<[".utf8.contains) else { return reply }
+    let text = withoutLeadingReasoning(reply).trimmed
+    let isEnclosed = text.hasPrefix("<answer>") && text.hasSuffix("</answer>")
+    let answer = (isEnclosed ? taggedAnswer(in: text) : nil) ?? text
+    return answer.isEmpty ? reply : String(answer)
+  }
+
   /// Returns the content of the only `<answer>` element.
   static func taggedAnswer(in text: Substring) -> Substring? {
     let opens = text.ranges(of: "<answer>")

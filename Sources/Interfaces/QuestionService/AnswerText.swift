@@ -1,5 +1,6 @@
 internal import AnswerCore
 package import HandlerKit
+internal import JSONText
 package import Operations
 internal import Records
 internal import Replies
@@ -9,28 +10,36 @@ internal import SwarmState
 
 /// The content of an agent's answer, with its confidence and stake.
 package struct AnswerText: Request {
-  package var value = ""
+  private static let valueKind = FieldRule.Kind.scalar(
+    OperationLimits.value, jsonBytesMax: OperationLimits.structuredBytesMax)
+  fileprivate static let noReasoning = "No reasons were given."
+
+  private var given = TextOrJSON()
   package var content = ""
   package var reasoning = ""
   package var confidence = Millionths(500_000)
   package var stake = Millionths(0)
   private var isPass = false
+  private var failure: String?
 
   package init() {}
 
   fileprivate init(stake: Millionths) { self.stake = stake }
 
+  package var value: String { given.text }
+
   package static let fields: [Field<AnswerText>] = [
     Field(
-      "value", .scalar(OperationLimits.value), echoed: \.value, defaultValue: "\"\"",
-      "The short answer that is compared with others; defaults to content. Must be one of the"
-        + " choices, if any."),
+      "value", valueKind, echoed: \.given, defaultValue: "\"\"",
+      "The short answer that is compared with others; defaults to content. A boolean, a number"
+        + " or one of the choices must stand alone. For a structured question, JSON that fits its"
+        + " schema."),
     Field(
       "content", .text(0...OperationLimits.content.upperBound), echoed: \.content,
       "The answer as a sentence. Required without value; otherwise derived from it."),
     Field(
       "reasoning", .text(0...OperationLimits.reasoning.upperBound), echoed: \.reasoning,
-      "The reasoning behind the answer."),
+      "The reasoning behind the answer, or the reason for a pass."),
     Field(
       "confidence", .decimal(OperationLimits.confidenceMillionths), echoed: \.confidence,
       defaultValue: "0.5", "The agent's confidence, from 0 to 1, truncated to six decimals."),
@@ -40,6 +49,10 @@ package struct AnswerText: Request {
     Field(
       "pass", .flag, \.isPass,
       "Declines to answer, in place of value and content. Counts only toward closeAfterAnswers."),
+    Field(
+      "failure", .output(1...OperationLimits.reasoning.upperBound), \.failure,
+      "The error that kept the agent from answering, in place of all other fields. It counts like a"
+        + " pass, is final, and is shown as the reasoning."),
   ]
 
   static let properties = fields.compactMap(\.echoed)
@@ -49,14 +62,16 @@ package struct AnswerText: Request {
     "For a commit-reveal answer, whether the other validators can reveal it if this node is lost."
     + " Requires consistency quorum or final, and enough reachable validators."
 
-  /// The fields of an answer in a debate, which has no stake.
-  static let unstakedFields = fields.filter { !["stake", "pass"].contains($0.rule.name) }
+  /// The fields of an answer in a debate, which has no stake and must have a value.
+  static let unstakedFields = fields.filter {
+    !["stake", "pass", "failure"].contains($0.rule.name)
+  }
 }
 
 extension AnswerText {
   /// Creates the text of an operation's answer.
   package init(_ posting: AnswerPosting) {
-    value = posting.value
+    given = TextOrJSON(posting.value)
     content = posting.content.trimmed
     reasoning = posting.reasoning.trimmed
     confidence = Millionths(Int64(posting.confidenceMillionths))
@@ -66,42 +81,89 @@ extension AnswerText {
   /// Creates the text of a stored answer, whose value another node may not have trimmed.
   package init(stored posting: AnswerPosting) {
     self.init(posting)
-    value = value.trimmed
+    given = TextOrJSON(value.trimmed)
   }
 
   /// Builds the operation. A value alone is a valid answer, but an operation needs content and
-  /// reasoning of a minimum length, so these are defaulted or padded. The agent's text is otherwise
-  /// unchanged, except that the value drops a model's reasoning tags and the details of a boolean
-  /// answer, and one that names a choice gets the question's spelling.
+  /// reasoning of a minimum length, so these are defaulted or padded.
   func posting(
-    to question: QuestionSummary, by agent: AgentID
+    to question: QuestionSummary, by agent: AgentID, under version: UInt16
   ) throws(APIProblem) -> AnswerPosting {
-    guard !isPass || value.isEmpty && content.isEmpty && stake.number == 0 else {
-      throw APIProblem(
-        field: "pass", rule: "conflict", "cannot be combined with value, content or stake")
-    }
-    let content = isPass ? "The agent passed." : content
-    guard !value.isEmpty || !content.isEmpty else {
-      throw APIProblem(
-        field: "value", rule: "required", "is required unless content is set")
-    }
-    // Content this short is treated as the value.
-    let isShortAnswer =
-      value.isEmpty && content.unicodeScalars.count < OperationLimits.content.lowerBound
-    let given = isShortAnswer ? content : value
-    let extracted = question.form?.value(extractedFrom: given.isEmpty ? content : given)
-    let stated = question.offeredChoices.resolve(extracted ?? given)
-    let value = question.withoutDetails(stated)
-    return AnswerPosting(
-      question: question.question, agent: agent, form: isPass ? .pass : question.form,
-      value: isPass ? "" : value,
-      content: content.isEmpty
-        ? "The answer is \(stated)."
-        : content.paddedScalars(to: OperationLimits.content.lowerBound),
-      reasoning: reasoning.isEmpty
-        ? "No reasons were given."
-        : reasoning.paddedScalars(to: OperationLimits.reasoning.lowerBound),
+    var posting = AnswerPosting(
+      question: question.question, agent: agent, form: question.form, value: "", content: "",
+      reasoning: reasoning.isEmpty ? AnswerText.noReasoning : reasoning,
       confidenceMillionths: UInt32(confidence.number), stakeMillionths: UInt64(stake.number))
+    let hasAnswer = !value.isEmpty || !content.isEmpty || stake.number > 0
+    if let failure {
+      guard !hasAnswer, !isPass, reasoning.isEmpty else {
+        throw APIProblem(
+          field: "failure", rule: "conflict",
+          "cannot be combined with value, content, reasoning, stake or pass")
+      }
+      posting.form = .failure(under: version)
+      posting.content = "The agent failed."
+      posting.reasoning = failure
+    } else if isPass {
+      guard !hasAnswer else {
+        throw APIProblem(
+          field: "pass", rule: "conflict", "cannot be combined with value, content or stake")
+      }
+      posting.form = .pass
+      posting.content = "The agent passed."
+    } else {
+      (posting.value, posting.content) = try wording(for: question)
+    }
+    posting.content = posting.content.paddedScalars(to: OperationLimits.content.lowerBound)
+    posting.reasoning = posting.reasoning.paddedScalars(to: OperationLimits.reasoning.lowerBound)
+    return posting
+  }
+
+  /// Returns the value and the content to store. If the value differs from what the agent gave, and
+  /// it gave no content, the content has its own words.
+  private func wording(for question: QuestionSummary) throws(APIProblem) -> StoredAnswerText {
+    let words = value.isEmpty ? content : try question.text(of: given, field: "value")
+    guard !words.isEmpty else {
+      throw APIProblem(field: "value", rule: "required", "is required unless content is set")
+    }
+    guard question.form?.kind != .structured else {
+      guard value.isEmpty || content.isEmpty else {
+        throw APIProblem(
+          field: "content", rule: "conflict",
+          "cannot be combined with a structured value; explain in reasoning")
+      }
+      return try question.structuredAnswer(.string(words), field: "value")
+    }
+    let stated = try statedValue(in: words, for: question)
+    guard content.isEmpty else { return (stated, content) }
+    return (stated, stated.utf8.elementsEqual(words.utf8) ? "The answer is \(stated)." : words)
+  }
+
+  /// Returns the value in an agent's words; empty if they are content that is compared itself.
+  private func statedValue(
+    in words: String, for question: QuestionSummary
+  ) throws(APIProblem) -> String {
+    // Content this short is treated as the value.
+    let isValue = !value.isEmpty || words.unicodeScalars.count < OperationLimits.content.lowerBound
+    guard question.needsBareValues else {
+      return question.form?.value(extractedFrom: words) ?? (isValue ? words : "")
+    }
+    let stated = try question.statedValue(of: words, field: "value")
+    return isValue || stated != words || !question.choices.isEmpty ? stated : ""
+  }
+}
+
+extension AnswerPosting {
+  /// The reasoning of an answer, the reason for a pass or the error of a failure; `nil` without any.
+  package var statedReasoning: String? {
+    let text = reasoning.trimmed
+    return text.isEmpty || text == AnswerText.noReasoning ? nil : text
+  }
+
+  /// The answer as its agent worded it; `nil` for a pass or a failure.
+  package var ownWords: String? {
+    guard !isPassOrFailure else { return nil }
+    let text = AnswerText(stored: self)
+    return text.content == "The answer is \(text.value)." ? text.value : text.content
   }
 }
 
@@ -122,6 +184,9 @@ extension ReconciledAnswer: DescribedObject, Listed {
     Property(optional: "passed", note: "True if the agent passed.") {
       $0.row.key == .pass ? true : nil
     },
+    Property(optional: "failed", note: "True if the agent failed; reasoning has its error.") {
+      $0.row.key == .failure ? true : nil
+    },
     Property(
       optional: "ungraded", note: "True if the ground truth shows it to be neither right nor wrong."
     ) { $0.isUngraded ? true : nil },
@@ -132,7 +197,7 @@ extension ReconciledAnswer: DescribedObject, Listed {
   package static var plural: String { "answers" }
   package static let properties: [Property<ReconciledAnswer>] = [
     Property("question") { $0.row.posting.question }, Property("agent") { $0.row.agent },
-    Property(optional: "hidden", note: "True while the answer is committed but not yet revealed.") {
+    Property(optional: "hidden", note: ReconciledAnswer.hiddenNote) {
       $0.row.isHidden ? true : nil
     },
     Property(optional: AnswerText.properties.dropLast()) { $0.row.isHidden ? nil : $0.row.text },
@@ -156,13 +221,5 @@ extension AnswerFormat {
   fileprivate func value(extractedFrom text: String) -> String? {
     guard kind != .exact, let answer = ReplyText.untagged(text) else { return nil }
     return OperationLimits.isValue(answer) ? answer : nil
-  }
-}
-
-extension QuestionSummary {
-  /// An outcome must not show details on which its voters differ.
-  fileprivate func withoutDetails(_ value: String) -> String {
-    guard let terms, terms.form.readsWholeAnswer, choices.isEmpty else { return value }
-    return terms.form.withoutDetails(value)
   }
 }

@@ -21,13 +21,6 @@ package struct OfferedChoices {
     return choices.first { self.key(of: $0) == key } ?? answer
   }
 
-  /// Returns the choice that a newly submitted answer names in any wording, or else the answer
-  /// itself.
-  func resolve(_ answer: String) -> String {
-    guard let form, !choices.isEmpty else { return answer }
-    return form.choice(named: answer, among: choices).map { choices[$0] } ?? answer
-  }
-
   /// Returns the choice with a canonical key, if any.
   func choice(_ answerKey: AnswerKey) -> String? { choices.first { key(of: $0) == answerKey } }
 

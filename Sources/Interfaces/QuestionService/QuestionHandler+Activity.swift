@@ -31,7 +31,8 @@ private let totalsProperties: [Property<AnswerTotals>] = [
   Property("answers", note: "The number of answers that were not refused, counted or not.") {
     $0.count
   },
-  Property("passes") { $0.passes }, Property("abstentions") { $0.abstentions },
+  Property("passes") { $0.passes }, Property("failures") { $0.failures },
+  Property("abstentions") { $0.abstentions },
   Property("totalStake") { Millionths($0.stakeMillionths) },
   Property("meanConfidence", note: "The mean stated confidence of the revealed answers.") {
     Millionths($0.meanConfidenceMillionths)

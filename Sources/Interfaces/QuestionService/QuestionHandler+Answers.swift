@@ -4,6 +4,7 @@ internal import AnswerCore
 internal import ControlService
 internal import Crypto
 internal import ExecutionCore
+internal import JSONText
 internal import Operations
 internal import Primitives
 internal import Records
@@ -66,6 +67,9 @@ private struct PostedAnswer: DescribedObject {
     },
     Property(optional: "passed", note: "True if the agent passed.") {
       $0.posting.form == .pass ? true : nil
+    },
+    Property(optional: "failed", note: "True if the agent's failure was recorded.") {
+      $0.posting.form == .failure ? true : nil
     },
     Property(optional: "survivesNodeLoss", note: AnswerText.escrowNote) { $0.isEscrowed },
     Property(optional: "ambiguous", note: "True if the answer has several possible readings.") {
@@ -202,10 +206,27 @@ extension QuestionHandler {
       default: nil
       }
     }
-    guard let signed else { return try text.posting(to: question, by: agent.agent) }
-    guard signed.question == question.question, signed.form == question.form || signed.form == .pass
+    guard let signed else {
+      return try text.posting(to: question, by: agent.agent, under: backend.protocolVersion)
+    }
+    guard signed.question == question.question,
+      signed.form == question.form || signed.isPassOrFailure
     else { throw .statementMismatch }
     return signed
+  }
+
+  /// Rejects an answer or a revision whose value the question does not allow. Only a signed one can
+  /// get this far with a qualified value, or with one that does not fit the schema.
+  func checkValue(of posting: AnswerPosting, to question: QuestionSummary) throws(APIProblem) {
+    if context.signed != nil {
+      if question.form?.kind == .structured {
+        _ = try question.structuredAnswer(.string(posting.comparedText), field: "value")
+      }
+      _ = try question.statedValue(of: posting.comparedText, field: "value")
+    }
+    guard question.offeredChoices.allows(posting.key) else {
+      throw question.notAChoice(field: "value")
+    }
   }
 
   /// Returns the operation for an answer. With commit-reveal, the answer is hidden from other
@@ -254,13 +275,13 @@ extension QuestionHandler {
     {
       throw APIProblem(.questionClosed, "the question has reached its limit of \(limit) answers")
     }
-    if posting.form != .pass, !question.choices.isEmpty {
-      guard !posting.value.isEmpty else {
+    if !posting.isPassOrFailure {
+      guard !posting.value.isEmpty || question.choices.isEmpty else {
         throw APIProblem(
           field: "value", rule: "required",
           "is required and must be one of the question's choices")
       }
-      try Self.checkChoice(posting.key, of: question, field: "value")
+      try checkValue(of: posting, to: question)
     }
     try Self.check(operation)
   }

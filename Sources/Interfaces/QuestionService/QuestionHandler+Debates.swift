@@ -66,8 +66,9 @@ extension QuestionHandler {
   fileprivate func revise(_ request: RevisionRequest) throws(APIProblem) -> DebateResponse {
     if let requestedAgent = request.agent, requestedAgent != agent.agent { throw agentMismatch }
     return try postOnce("revise", in: request.round) { call, question, round throws(APIProblem) in
-      DebateMessage(
-        revising: try request.text.posting(to: question, by: call.agent.agent), round: round)
+      let posting = try request.text.posting(
+        to: question, by: call.agent.agent, under: call.backend.protocolVersion)
+      return DebateMessage(revising: posting, round: round)
     }
   }
 
@@ -217,14 +218,14 @@ extension QuestionHandler {
   ) throws(APIProblem) -> Deferred<DebateMessage> {
     try Self.checkAdmitted(message.agent, of: question)
     if message.kind == .revision {
-      try Self.checkChoice(message.key, of: question, field: "value")
+      try checkValue(of: message.payload, to: question)
       return .now(message)
     }
     return try questions.latestAnswer(
       of: message.answerOf, to: question.question, upTo: message.round
     ).map {
       key throws(APIProblem) in
-      guard let key, key != .pass else {
+      guard let key, !key.isPassOrFailure else {
         throw APIProblem(
           field: "answerOf", rule: "unknown",
           "has no answer on this node; see /v1/questions/\(question.question)/answers")

@@ -68,9 +68,10 @@ package struct AnswerTotals: Sendable {
   package let count: Int64
   package let agents: Int64
   package let passes: Int64
+  package let failures: Int64
   package let abstentions: Int64
   package let stakeMillionths: Int64
-  /// Of the revealed answers other than passes and abstentions.
+  /// Of the revealed answers other than passes, failures and abstentions.
   package let meanConfidenceMillionths: Int64
   package let meanResponseMilliseconds: Int64
 
@@ -106,20 +107,21 @@ extension Query<AnswerTotals> {
       """
       SELECT count(*), count(DISTINCT agent), coalesce(sum(passed), 0),
         coalesce(sum(abstained), 0), coalesce(sum(stake), 0),
-        CAST(coalesce(avg(confidence) FILTER (WHERE shown AND NOT passed AND NOT abstained), 0)
+        CAST(coalesce(avg(confidence) FILTER (WHERE shown AND passed + abstained + failed = 0), 0)
           AS INTEGER),
-        CAST(coalesce(avg(delay), 0) AS INTEGER)
+        CAST(coalesce(avg(delay), 0) AS INTEGER), coalesce(sum(failed), 0)
       FROM (
-        SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained, stake, confidence,
+        SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained, answer_key = ? AS failed,
+          stake, confidence,
           content <> '' AS shown, max((answer.time >> 16) - (q.time >> 16), 0) AS delay
         FROM (\(questions)) q CROSS JOIN answer ON answer.question = q.question
         WHERE \(LiveTables.isUnrefused("answer")) LIMIT \(AnswerTotals.countMax))
-      """, [.id(AnswerKey.pass), .id(AnswerKey.abstention)] + values,
+      """, [.id(AnswerKey.pass), .id(AnswerKey.abstention), .id(AnswerKey.failure)] + values,
       scope: .tables(QuestionRow.schema, AnswerRow.schema, prefix: prefix)
     ) { row throws(RestoreError) in
       try AnswerTotals(
         count: row.integer(0), agents: row.integer(1), passes: row.integer(2),
-        abstentions: row.integer(3),
+        failures: row.integer(7), abstentions: row.integer(3),
         stakeMillionths: row.integer(4), meanConfidenceMillionths: row.integer(5),
         meanResponseMilliseconds: row.integer(6))
     }

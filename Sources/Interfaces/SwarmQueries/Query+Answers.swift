@@ -58,7 +58,7 @@ extension Query<DebateRow> {
 
 extension Query<AnswerKey?> {
   /// Returns queries for an agent's answer keys, newest first: its revisions from `round` down to
-  /// 1, then its initial answer, whose key is `nil` until revealed, and for a pass.
+  /// 1, then its initial answer, whose key is `nil` until revealed, and for a pass or a failure.
   package static func answerKeys(
     of agent: AgentID, to question: QuestionID, upTo round: UInt8
   ) -> [Query] {
@@ -68,7 +68,7 @@ extension Query<AnswerKey?> {
     }
     let initialAnswer = Query<AnswerRow>.answer(question, agent)
     return revisions + [
-      initialAnswer.map { $0.posting.comparedText.isEmpty || $0.key == .pass ? nil : $0.key }
+      initialAnswer.map { $0.posting.comparedText.isEmpty || $0.key.isPassOrFailure ? nil : $0.key }
     ]
   }
 }
@@ -103,17 +103,17 @@ package struct AnswerCount: Sendable {
 }
 
 extension Query<AnswerCount> {
-  /// Counts each answer per minute, oldest first. Passes, abstentions, and unrevealed or refused
-  /// answers are excluded.
+  /// Counts each answer per minute, oldest first. Passes, failures, abstentions, and unrevealed or
+  /// refused answers are excluded.
   package static func timeline(of question: QuestionID) -> Query {
     Query(
       """
       SELECT (time >> 16) / 60000 AS minute, coalesce(min(value) FILTER (WHERE \(hasText)), ''),
         coalesce(min(content) FILTER (WHERE \(hasText)), min(content)), count(*)
       FROM answer WHERE question = ? AND \(LiveTables.isUnrefused("answer"))
-        AND (value <> '' OR content <> '') AND answer_key NOT IN (?, ?)
+        AND (value <> '' OR content <> '') AND answer_key NOT IN (?, ?, ?)
       GROUP BY minute, answer_key ORDER BY minute, count(*) DESC, answer_key LIMIT 10000
-      """, [.id(question), .id(AnswerKey.pass), .id(AnswerKey.abstention)],
+      """, [.id(question), .id(AnswerKey.pass), .id(AnswerKey.failure), .id(AnswerKey.abstention)],
       scope: .tables(AnswerRow.schema, prefix: [.id(question)])
     ) { row throws(RestoreError) in
       AnswerCount(

@@ -2,6 +2,8 @@
 package enum AnswerFault: Error, Hashable, Sendable {
   /// The answer is neither yes nor no.
   case notBoolean
+  /// The answer has other words beside its value, which could change what it means.
+  case qualified
   /// The answer is not a number.
   case notNumber
   /// The answer has a fractional part, but an integer is required.
@@ -14,11 +16,16 @@ package enum AnswerFault: Error, Hashable, Sendable {
   case notDate
   /// The order of day and month is ambiguous: `03/04/2026`.
   case ambiguousDate
+  /// The answer to a structured question is not JSON, or exceeds a limit of the parser.
+  case notJSON
 
   /// The error message and its remedy, worded to follow a field name.
   package var text: String {
     switch self {
-    case .notBoolean: "is neither yes nor no"
+    case .notBoolean: "is neither yes nor no: answer yes or no alone, and explain in reasoning"
+    case .qualified:
+      "has other words that could qualify it: give the value alone and explain in reasoning, or"
+        + " pass if no value holds without a condition"
     case .notNumber: "is not a number: use digits, such as 1250.5"
     case .notInteger: "is not an integer"
     case .ambiguousNumber:
@@ -29,6 +36,7 @@ package enum AnswerFault: Error, Hashable, Sendable {
       "has a unit other than \(unit): write the number alone, in \(unit)"
     case .notDate: "is not a date: write it as 2026-12-20"
     case .ambiguousDate: "is an ambiguous date: write it as 2026-12-20"
+    case .notJSON: "is not valid JSON: give one value that fits the question's schema"
     }
   }
 }

@@ -1,7 +1,10 @@
 /// The canonical form of yes/no answers, from words and symbols in many languages.
 enum BooleanAnswer {
-  /// Parses yes or no, ignoring an explanation that follows: `Yes, because …`.
-  static func bytes(of text: String) throws(AnswerFault) -> [UInt8] {
+  /// The canonical form of yes.
+  static let yes = Array("yes".utf8)
+
+  /// Parses yes or no. Unless it must be bare, whatever follows a punctuation mark is ignored.
+  static func bytes(of text: String, isBare: Bool) throws(AnswerFault) -> [UInt8] {
     let folded = PlainText.folded(BareText.bytes(of: PlainText.bytes(of: text)))
     if let value = words[folded] { return value }
     let end = folded.indices.first { index in
@@ -12,6 +15,7 @@ enum BooleanAnswer {
     guard let end, case let word = BareText.trimmed(folded[..<end]), word.count > 1,
       let value = words[word]
     else { throw .notBoolean }
+    if isBare { throw .qualified }
     return value
   }
 

@@ -1,7 +1,8 @@
 /// The number in an answer to a lenient numeric question, in the question's unit.
 ///
 /// Unlike `MeasuredNumber`, it also parses `x = 42`, `42 apples` and `There are 42 apples.`, keeps
-/// `1/3` exact, and converts between units that differ by more than a power of ten.
+/// `1/3` exact, and converts between units that differ by more than a power of ten. A bare form
+/// takes only a number, with a unit if that converts to the question's.
 struct LenientNumber {
   /// The number; rounded to `RoundedNumber.digitCount` digits if it is non-terminating.
   let value: ExactNumber
@@ -17,6 +18,10 @@ struct LenientNumber {
   /// Parses an answer.
   init(_ text: String, in form: AnswerFormat) throws(AnswerFault) {
     let bare = BareText.bytes(of: LenientNumber.withoutNegativeSpace(PlainText.bytes(of: text)))
+    guard !form.isBare else {
+      try self.init(alone: bare, in: form)
+      return
+    }
     do {
       try self.init(amount: LenientNumber.withoutVariable(bare), in: form)
     } catch {
@@ -25,6 +30,16 @@ struct LenientNumber {
       else { throw error }
       try self.init(amount: amount, in: form)
       isInSentence = true
+    }
+  }
+
+  private init(alone text: ArraySlice<UInt8>, in form: AnswerFormat) throws(AnswerFault) {
+    guard WrittenAmount.withoutHedge(text).count == text.count else { throw .qualified }
+    do {
+      try self.init(amount: text, in: form)
+    } catch {
+      let hasWords = text.contains(0x20) && text.contains(where: ASCII.isDigit)
+      throw error == .notNumber && hasWords ? .qualified : error
     }
   }
 
@@ -76,13 +91,15 @@ struct LenientNumber {
     return BareText.trimmed(rest.dropFirst())
   }
 
-  /// Returns the written number. For decimal questions, `2.500` and `2,5` are read as decimals.
+  /// Returns the written number. For decimal questions, `2.500` is read as a decimal, and so is
+  /// `2,5` unless the form is bare.
   private static func number(
     of amount: WrittenAmount, in form: AnswerFormat
   ) throws(AnswerFault) -> WrittenNumber {
     if case .number(let number) = amount.reading { return number }
     let parts = amount.literal.drop { $0 == 0x2d }.split { !ASCII.isDigit($0) }
-    guard form.kind == .decimal, parts.count == 2 else { throw .ambiguousNumber }
+    let mayBeList = form.isBare && amount.literal.contains(0x2c)
+    guard form.kind == .decimal, parts.count == 2, !mayBeList else { throw .ambiguousNumber }
     return WrittenNumber(
       isNegative: amount.literal.first == 0x2d, integer: Array(parts[0]), fraction: Array(parts[1]))
   }
@@ -119,6 +136,7 @@ struct LenientNumber {
       throw .notNumber
     }
     if expected.isEmpty {
+      if form.isBare { throw statedUnit == nil ? .qualified : .otherUnit(than: unit) }
       // `2 pi` is a product.
       guard statedUnit?.isPi != true else { throw .notNumber }
       return (magnitude, statedUnit)

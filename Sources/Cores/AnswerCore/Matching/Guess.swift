@@ -63,15 +63,6 @@ extension Reply {
   }
 }
 
-extension AnswerFormat {
-  /// Returns a boolean answer without the details after its yes or no, on which those who share its
-  /// key need not agree. Answers of other types are unchanged.
-  package func withoutDetails(_ answer: String) -> String {
-    let hasDetails = answer.utf8.split(whereSeparator: { $0 <= 0x20 }).count > 1
-    return kind == .boolean && hasDetails ? text(of: answer) : answer
-  }
-}
-
 extension Reply {
   /// The stems of its words, without those that follow a negation in their clause.
   var assertedStems: [UInt32] {

@@ -130,7 +130,8 @@ extension JSONWriter {
       text(range, pattern: "^[!-~]*$", minLength: range.lowerBound, in: dialect)
     case .choice(let allowed): choice(of: allowed)
     case .openChoice(let choices): word(choices, in: dialect)
-    case .scalar(let range, let allowsLines): scalar(range, allowsLines: allowsLines, in: dialect)
+    case .scalar(let range, let allowsLines, let jsonBytesMax):
+      scalar(range, allowsLines: allowsLines, jsonBytesMax: jsonBytesMax, in: dialect)
     case .choices(let allowed):
       writeField("type", "array")
       writeField("uniqueItems", true)
@@ -190,16 +191,23 @@ extension JSONWriter {
 
   /// Tool schemas declare only the string form: frameworks handle a plain type best.
   private mutating func scalar(
-    _ range: ClosedRange<Int>, allowsLines: Bool, in dialect: SchemaDialect
+    _ range: ClosedRange<Int>, allowsLines: Bool, jsonBytesMax: Int?, in dialect: SchemaDialect
   ) {
     let kind: FieldRule.Kind = allowsLines ? .text(range) : .line(range)
-    guard dialect != .tool else { return writeKeywords(of: kind, in: dialect) }
+    guard dialect != .tool else {
+      let encoded = jsonBytesMax.map { FieldRule.Kind.text(range.lowerBound...$0) }
+      return writeKeywords(of: encoded ?? kind, in: dialect)
+    }
     key("anyOf")
     beginArray()
     beginObject()
     writeKeywords(of: kind, in: dialect)
     endObject()
     for type in ["number", "boolean"] { value(["type": .string(type)]) }
+    if jsonBytesMax != nil {
+      value(["type": "object"])
+      value(["type": "array", "items": [:]])
+    }
     endArray()
   }
 

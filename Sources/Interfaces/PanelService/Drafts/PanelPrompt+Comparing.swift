@@ -78,7 +78,7 @@ extension PanelPrompt {
       return (value, decision?.compactText ?? key(ofShort: value))
     }
     guard choices.isEmpty else {
-      guard let index = form.choice(named: value, among: choices) else {
+      guard let index = form.choice(inDraft: value, among: choices) else {
         throw APIProblem(field: "value", rule: "choice", "must be one of the choices")
       }
       return (choices[index], choices[index])

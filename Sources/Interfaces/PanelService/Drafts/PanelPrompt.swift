@@ -22,7 +22,7 @@ struct PanelPrompt {
   /// The answer type; `nil` for an ordinary chat.
   var form: AnswerFormat? {
     guard choices.isEmpty else { return .inferred(from: choices) }
-    return AnswerFormat.Kind.allCases.first { $0.name == json["type"]?.string }
+    return AnswerFormat.Kind.scalars.first { $0.name == json["type"]?.string }
       .map(lenient)
   }
 

@@ -30,8 +30,9 @@ package struct FieldRule: Sendable {
     /// One of the given strings, or any other name of up to 32 ASCII letters, digits, `.`, `-` and
     /// `_`.
     case openChoice([String])
-    /// A `line` or a `text`; a number or a boolean is coerced to a string.
-    case scalar(ClosedRange<Int>, allowsLines: Bool = false)
+    /// A `line` or a `text`; a number or a boolean is coerced to a string. With `jsonBytesMax`,
+    /// also an object or an array of that size, which may be encoded in a string; see `TextOrJSON`.
+    case scalar(ClosedRange<Int>, allowsLines: Bool = false, jsonBytesMax: Int? = nil)
     /// A subset of the given strings, without duplicates.
     case choices([String])
     /// A list of single-line strings.

@@ -106,6 +106,9 @@ extension FieldRule {
 
   /// Reads a value of a JSON body.
   package func read(_ value: JSONValue) -> Result<FieldValue, RuleViolation> {
+    if case .scalar(_, _, let bytesMax?) = kind, let container = container(in: value) {
+      return FieldRule.json(container, 0...bytesMax, depthMax: JSONLimits.valueDepth)
+    }
     switch kind {
     case .line, .name, .text, .output, .exact, .bytes, .base64, .token, .choice, .openChoice,
       .scalar,
@@ -151,6 +154,16 @@ extension FieldRule {
       }
       return .success(.objects(elements))
     }
+  }
+
+  /// Returns an object or an array, also from a string that is not valid as text. Tools and GraphQL
+  /// can send only strings.
+  private func container(in value: JSONValue) -> JSONValue? {
+    var json = value
+    if let text = value.string, case .failure = read(text: text) {
+      json = JSONValue(parsing: text) ?? value
+    }
+    return json.object != nil || json.array != nil ? json : nil
   }
 
   /// Returns a number or boolean as a string, if this kind accepts one in place of a string.
@@ -234,7 +247,7 @@ extension FieldRule {
     case .name(let range):
       return TextCheck.check(raw.trimmedKeepingSpaces, range, allowsLines: false)
     case .text(let range): return TextCheck.checkProse(raw, range, allowsLines: true)
-    case .scalar(let range, let allowsLines):
+    case .scalar(let range, let allowsLines, _):
       return TextCheck.checkProse(raw, range, allowsLines: allowsLines)
     case .openChoice: return TextCheck.checkWord(text)
     case .output(let range):

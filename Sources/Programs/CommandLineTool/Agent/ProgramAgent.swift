@@ -10,9 +10,11 @@ package import ProgramKit
 ///               POST /v1/questions/{id}/answers ◄─ text or {"value": …} ◄──┘
 /// ```
 ///
-/// A program that fails, hangs or writes too much yields no answer; the agent continues with the
-/// other questions, and retries that one after a restart. A program that cannot be started stops
-/// the agent. Programs do not debate: in each round, the agent votes for its own answer.
+/// If the node finds an answer invalid, the program runs once more, with the error in `rejected`.
+/// A program that then fails, hangs or writes too much yields no answer. A respondent submits that
+/// as a failure; any other agent retries the question after a restart. A program that cannot be
+/// started stops the agent. Programs do not debate: in each round, the agent votes for its own
+/// answer.
 package struct ProgramAgent {
   /// The configuration of a program agent.
   package struct Settings: Sendable {
@@ -39,7 +41,7 @@ package struct ProgramAgent {
   package enum Event: Sendable {
     /// An answer was accepted.
     case answered(question: String, value: String)
-    /// The node rejected the answer: there is one already, or the question has closed.
+    /// The node rejected the answer: it is invalid or not the first, or the question has closed.
     case refused(question: String, reason: String)
     /// The program produced no answer.
     case failed(question: String, ProgramFault)
@@ -47,6 +49,17 @@ package struct ProgramAgent {
     case ignored(field: String)
     /// No node is reachable; the agent keeps retrying.
     case unreachable(String)
+  }
+
+  /// A run of the program for an item.
+  private struct Attempt {
+    let item: WorkItem
+    /// The previous run's answer and the node's error; `nil` for the first run.
+    var rejected: JSONValue?
+
+    var input: [UInt8] {
+      item.question.merging(["rejected": rejected]).compact + [UInt8(ascii: "\n")]
+    }
   }
 
   /// The maximum number of unknown field names reported.
@@ -62,7 +75,9 @@ package struct ProgramAgent {
   private let report: (Event) -> Void
   private var ignoredFields: Set<String> = []
   /// The writes that no node has taken yet: an answer, or else a vote.
-  private var unsent: [(item: WorkItem, answer: ProgramAnswer?)] = []
+  private var unsent: [(attempt: Attempt, answer: ProgramAnswer?)] = []
+  /// The second runs that wait to be started.
+  private var retries: [Attempt] = []
   private var acceptedCount = 0
 
   /// Writes in flight abort when `isCancelled` returns true.
@@ -95,13 +110,13 @@ package struct ProgramAgent {
     let feed = WorkFeed(
       settings.client, pollMilliseconds: settings.pollMilliseconds, isOnce: isOnce)
     defer { feed.stop() }
-    var runs = ProgramRuns<WorkItem>(program: settings.program, limits: settings.limits)
+    var runs = ProgramRuns<Attempt>(program: settings.program, limits: settings.limits)
     var retryTime = Int.min
     while !shouldStop() {
       if SystemClock.milliseconds >= retryTime {
         do {
           try send(feed)
-          if feed.isDrained, runs.count == 0 { return }
+          if feed.isDrained, runs.count == 0, retries.isEmpty { return }
           try start(&runs, from: feed)
         } catch let refusal as APIRefusal where refusal.status == 401 || refusal.status == 403 {
           throw refusal
@@ -113,57 +128,83 @@ package struct ProgramAgent {
         }
       }
       guard runs.count > 0 || SystemClock.milliseconds < retryTime else { continue }
-      for (item, result) in runs.advance(waitMilliseconds: Self.waitMilliseconds) {
-        try handle(result, of: item)
+      for (attempt, result) in runs.advance(waitMilliseconds: Self.waitMilliseconds) {
+        try handle(result, of: attempt)
       }
     }
   }
 
-  private mutating func start(_ runs: inout ProgramRuns<WorkItem>, from feed: WorkFeed) throws {
+  private mutating func start(_ runs: inout ProgramRuns<Attempt>, from feed: WorkFeed) throws {
     let concurrency = poolSize?.update(unfinished: runs.count) ?? settings.concurrency
+    while runs.count < max(concurrency, 1), let attempt = retries.popLast() {
+      runs.start(attempt, input: attempt.input)
+    }
     let items = try feed.take(
       upTo: max(concurrency - runs.count, 0),
       waitMilliseconds: runs.count == 0 ? Self.idleWaitMilliseconds : 0)
     for item in items {
+      let attempt = Attempt(item: item)
       if item.round == 0 {
-        runs.start(item, input: item.question.compact + [UInt8(ascii: "\n")])
+        runs.start(attempt, input: attempt.input)
       } else {
-        unsent.append((item, nil))
+        unsent.append((attempt, nil))
       }
     }
   }
 
-  private mutating func handle(_ result: Result<[UInt8], ProgramFault>, of item: WorkItem) throws {
+  private mutating func handle(
+    _ result: Result<[UInt8], ProgramFault>, of attempt: Attempt
+  ) throws {
     do {
-      let bytes = try result.get()
-      // Output that is not JSON is an answer in plain text.
-      if let json = try? JSONValue.parse(bytes), json["pass"] == .bool(true) {
-        return unsent.append((item, .pass))
-      }
-      let output = try ProgramOutput(bytes)
+      let isStructured = attempt.item.question["type"] == "structured"
+      let output = try ProgramOutput(result.get(), isStructured: isStructured)
       reportIgnored(fields: output.unknownFields)
-      unsent.append((item, output.answer))
+      if let error = output.answer.error {
+        report(.failed(question: attempt.item.questionID, .reported(error)))
+      }
+      unsent.append((attempt, output.answer))
     } catch {
       if case .notStarted = error { throw error }
-      report(.failed(question: item.questionID, error))
+      giveUp(attempt, after: error)
     }
+  }
+
+  private mutating func giveUp(_ attempt: Attempt, after fault: ProgramFault) {
+    report(.failed(question: attempt.item.questionID, fault))
+    if attempt.item.isRespondent { unsent.append((attempt, .failure("the program \(fault)"))) }
   }
 
   private mutating func send(_ feed: WorkFeed) throws {
-    while let (item, answer) = unsent.first {
-      if let answer { try submit(answer, to: item.questionID) } else { try client.endRound(item) }
+    while let (attempt, answer) = unsent.first {
+      if let answer {
+        try submit(answer, of: attempt, feed)
+      } else {
+        try client.endRound(attempt.item)
+        feed.finish(attempt.item)
+      }
       unsent.removeFirst()
-      feed.finish(item)
     }
   }
 
-  private mutating func submit(_ answer: ProgramAnswer, to question: String) throws {
+  private mutating func submit(
+    _ answer: ProgramAnswer, of attempt: Attempt, _ feed: WorkFeed
+  ) throws {
+    let question = attempt.item.questionID
     switch try client.submit(answer.body, to: question) {
+    case .invalid(let reason) where answer.error == nil:
+      guard attempt.rejected == nil else { return giveUp(attempt, after: .malformed(reason)) }
+      report(.refused(question: question, reason: reason))
+      let rejected: JSONValue = ["answer": answer.body, "error": .string(reason)]
+      return retries.append(Attempt(item: attempt.item, rejected: rejected))
+    // The item stays unfinished, since the node still lists it.
+    case .invalid(let reason): return report(.refused(question: question, reason: reason))
     case .rejected(let reason): report(.refused(question: question, reason: reason))
+    case .accepted where answer.error != nil: break
     case .accepted(let resent):
       acceptedCount += 1
       report(.answered(question: question, value: resent ?? answer.displayText))
     }
+    feed.finish(attempt.item)
   }
 
   private mutating func reportIgnored(fields: [String]) {

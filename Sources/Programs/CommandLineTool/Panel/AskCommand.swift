@@ -23,7 +23,7 @@ enum AskCommand {
     options: [
       .value("choice", "TEXT", "an allowed answer; may be repeated"),
       .value(
-        "type", "TYPE", choices: AnswerFormat.Kind.allCases.map(\.name),
+        "type", "TYPE", choices: AnswerFormat.Kind.scalars.map(\.name),
         "the answer type, such as integer or date"),
       .value("truth", "ANSWER", "afterwards declare this the correct answer, for panel report"),
       .flag("everyone", "ask and await every member, so that the truth is learned from"),

@@ -116,7 +116,7 @@ struct CalibrationFile {
 
   private func rowType(of row: TableReader.Row) -> String? {
     let name = columns.cell("type", in: row).lowercased()
-    let names = AnswerFormat.Kind.allCases.map(\.name) + ["chat"]
+    let names = AnswerFormat.Kind.scalars.map(\.name) + ["chat"]
     return names.contains(name) ? name : Self.typeSynonyms[name]
   }
 
@@ -130,7 +130,7 @@ struct CalibrationFile {
       || JSONValue(parsing: columns.text(in: row)).map(CalibrationColumns.isConversation) ?? false
     let wantsJSON = ["tools", "response_format"].contains { fields["chat"]?[$0] != nil }
     let type = rowType(of: row) ?? (wantsJSON ? nil : defaultType ?? (isWholeChat ? nil : "short"))
-    let kind = AnswerFormat.Kind.allCases.first { $0.name == type }
+    let kind = AnswerFormat.Kind.scalars.first { $0.name == type }
     let usesDefaultChoices = rowType(of: row) == nil && !wantsJSON
     let choices = [columns.choices(in: row), usesDefaultChoices ? defaultChoices : []].first {
       !$0.isEmpty

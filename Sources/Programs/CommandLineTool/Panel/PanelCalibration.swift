@@ -22,7 +22,7 @@ struct PanelCalibration: Sendable {
       """,
     options: [
       .value(
-        "type", "TYPE", choices: AnswerFormat.Kind.allCases.map(\.name) + ["chat"],
+        "type", "TYPE", choices: AnswerFormat.Kind.scalars.map(\.name) + ["chat"],
         "the answer type (default: short, or chat for messages); chat adds no instruction"),
       .value("choice", "TEXT", "an allowed answer to every question; may be repeated"),
       .value("concurrency", "N", "questions at once (default: 4)"),

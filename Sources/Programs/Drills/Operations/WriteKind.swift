@@ -158,7 +158,7 @@ extension WriteKind {
       "choices": [], "type": "integer", "minimumAnswers": .number(1), "forfeit": .number(1),
     ]
     let path = "/v1/questions/\(try ask(session, terms))"
-    try session.send("POST", "\(path)/answers", ["value": "$42"])
+    try session.send("POST", "\(path)/answers", ["value": "42.0"])
     try session.send("POST", "\(path)/close", [:])
     try session.send("POST", "\(path)/resolve", ["value": "42", "aliases": ["43"]])
     session.expect("\(path)/consensus") { body in

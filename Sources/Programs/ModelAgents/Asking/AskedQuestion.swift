@@ -14,6 +14,8 @@ package struct AskedQuestion: Hashable, Sendable {
   package let unit: String?
   /// Numbers that round to the same multiple of this value are equivalent.
   package let tolerance: String?
+  /// The JSON Schema of a structured question's answers, as text.
+  private let schemaText: String?
   /// The deadline for answers, in milliseconds since 1970.
   package let deadlineMilliseconds: Int?
   /// The round that the agent is to take part in; `nil` for a first answer.
@@ -24,7 +26,9 @@ package struct AskedQuestion: Hashable, Sendable {
   /// The task id, which includes the round because a question recurs in every debate round.
   var task: String { debate.map { "\(id)/\($0.number)" } ?? id }
 
-  /// The format in which nodes parse the answers.
+  var schema: JSONValue? { schemaText.flatMap { JSONValue(parsing: $0) } }
+
+  /// The format in which nodes parse the answers, before they require values to be bare.
   var form: AnswerFormat {
     guard choices.isEmpty else { return AnswerFormat(.choice) }
     let millionths = tolerance.flatMap { JSONValue(parsing: $0)?.fixedPoint(scale: 6) } ?? 0
@@ -38,7 +42,7 @@ package struct AskedQuestion: Hashable, Sendable {
 
   package init(
     id: String, text: String, choices: [String] = [], type: String? = nil, unit: String? = nil,
-    tolerance: String? = nil, deadlineMilliseconds: Int? = nil
+    tolerance: String? = nil, schema: JSONValue? = nil, deadlineMilliseconds: Int? = nil
   ) {
     self.id = id
     self.text = text
@@ -46,6 +50,7 @@ package struct AskedQuestion: Hashable, Sendable {
     self.type = type
     self.unit = unit
     self.tolerance = tolerance
+    schemaText = schema?.compactText
     self.deadlineMilliseconds = deadlineMilliseconds
   }
 
@@ -57,6 +62,7 @@ package struct AskedQuestion: Hashable, Sendable {
       id: id, text: text, choices: json["choices"]?.array?.compactMap(\.string) ?? [],
       type: json["type"]?.string, unit: json["unit"]?.string,
       tolerance: json["tolerance"].map { String(decoding: $0.compact, as: UTF8.self) },
+      schema: json.nonNull("schema"),
       deadlineMilliseconds: end.flatMap(CalendarTime.milliseconds).map { Int($0) })
     countsAnswers = json["closeAfterAnswers"] != nil || json["respondents"] != nil
   }

@@ -65,10 +65,17 @@ package struct ChatModel: Sendable {
     return try ModelSession(self, over: connection, timeoutMilliseconds: timeoutMilliseconds).ask(
       request
     ) { reply throws(ModelFault) in
-      let answer = try ReplyReader(question).read(reply.text, isTruncated: reply.isTruncated)
-      let answerWrites = [ModelAgent.Write(list: "answers", body: answer.body)]
-      return ModelAgent.Submission(
-        answer: answer, writes: question.debate?.writes(answer, reply) ?? answerWrites)
+      let answer: ProgramAnswer
+      do throws(ModelFault) {
+        answer = try ReplyReader(question).read(reply.text, isTruncated: reply.isTruncated)
+      } catch {
+        guard error == .noAnswer, question.countsAnswers, question.debate == nil else {
+          throw error
+        }
+        return ModelAgent.Submission(.pass(reason: reply.reasonForPassing))
+      }
+      guard let debate = question.debate else { return ModelAgent.Submission(answer) }
+      return ModelAgent.Submission(answer: answer, writes: debate.writes(answer, reply))
     }
   }
 

@@ -24,6 +24,7 @@ enum ChatPrompt {
     request.expect(
       "answer",
       ["reasoning": text, "answer": schema(of: question), "confidence": ["type": "number"]])
+    request.embedDefinitions(of: question.schema)
     return request
   }
 
@@ -51,10 +52,12 @@ enum ChatPrompt {
   static func debate(
     _ question: AskedQuestion, on subject: JSONValue, ownAnswer: JSONValue, rivals: [JSONValue]
   ) -> ChatRequest {
-    debate(
+    var request = debate(
       on: subject, ownAnswer: ownAnswer, rivals: rivals,
       answer: "reasoning (brief), then answer (\(form(of: question)))",
       ["reasoning": text, "answer": schema(of: question)])
+    request.embedDefinitions(of: question.schema)
+    return request
   }
 
   static func enumeration(_ values: [JSONValue]) -> JSONValue {
@@ -64,6 +67,10 @@ enum ChatPrompt {
   static func nullable(_ schema: JSONValue) -> JSONValue { ["anyOf": [schema, ["type": "null"]]] }
 
   private static func schema(of question: AskedQuestion) -> JSONValue {
+    if let schema = question.schema {
+      return nullable(
+        schema.merging(["$schema": nil, "$id": nil, "$defs": nil, "definitions": nil]))
+    }
     guard question.choices.isEmpty else {
       return nullable(enumeration(question.choices.map { .string($0) }))
     }
@@ -78,6 +85,7 @@ enum ChatPrompt {
 
   /// The answer's form in words, since a server enforces a schema without showing it to the model.
   private static func form(of question: AskedQuestion) -> String {
+    if let schema = question.schema { return "JSON that fits this schema: \(schema.compactText)" }
     guard question.choices.isEmpty else {
       return "exactly one of \(JSONValue.strings(question.choices).compactText)"
     }

@@ -80,6 +80,18 @@ package struct ChatRequest: Sendable {
     fields = fields.merging(["response_format": ["type": "json_schema", "json_schema": format]])
   }
 
+  /// Lets the expected object contain an asker's schema, whose references start at the root, and
+  /// which need not meet the requirements of the strict mode.
+  mutating func embedDefinitions(of schema: JSONValue?) {
+    guard let schema, let format = fields["response_format"], let named = format["json_schema"]
+    else { return }
+    let root = named["schema"]?.merging([
+      "$defs": schema["$defs"], "definitions": schema["definitions"],
+    ])
+    let relaxed = named.merging(["strict": .bool(false), "schema": root])
+    fields = fields.merging(["response_format": format.merging(["json_schema": relaxed])])
+  }
+
   /// States the format in words, for a server that rejects or ignores `response_format`.
   var formatHint: String? {
     guard let format = fields["response_format"] else { return nil }

@@ -97,6 +97,12 @@ package enum ModelFault: Error, Hashable, Sendable, CustomStringConvertible {
     }
   }
 
+  /// Whether the question or the model's reply is the cause, so that waiting would not help.
+  var isFinalForQuestion: Bool {
+    if case .overBudget = self { return false }
+    return consequence == .unanswered || consequence == .rejected && !isForbidden
+  }
+
   var isTimeout: Bool { if case .transport(.timedOut, _) = self { true } else { false } }
 
   /// Whether it is a 403, which moderation returns for one question, and a firewall for all.

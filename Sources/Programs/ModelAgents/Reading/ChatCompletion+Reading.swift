@@ -36,6 +36,14 @@ extension ChatCompletion {
     }
   }
 
+  /// The reasoning of a reply that declines to answer, or else the reply itself.
+  var reasonForPassing: String {
+    // A reply in prose has no fields.
+    let reasoning = (try? fields(with: "reasoning"))?["reasoning"]
+    let reason = reasoning ?? String(ReplyText.withoutReasoning(text))
+    return ReplyText.prefix(ReplyText.withoutControls(reason), 2_000)
+  }
+
   /// Returns the critique in a debate reply, and the label of the answer that it targets.
   func critique(labels: [String]) -> (text: String?, against: String?) {
     // An answer is worth having without a critique.

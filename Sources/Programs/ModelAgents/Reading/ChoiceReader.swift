@@ -15,8 +15,11 @@ struct ChoiceReader {
   /// Whether a number or a letter denotes a list index rather than a choice itself.
   private let acceptsNumbers: Bool
   private let acceptsLetters: Bool
+  /// Whether the text is a panel's draft, in which a remark may follow the choice.
+  private let isDraft: Bool
 
-  init(_ choices: [String]) {
+  init(_ choices: [String], isDraft: Bool) {
+    self.isDraft = isDraft
     self.choices = choices
     type = AnswerFormat.inferred(from: choices)
     forms = choices.map { CanonicalAnswer.text(of: $0) }
@@ -30,7 +33,10 @@ struct ChoiceReader {
   private func index(_ text: String) -> Int? {
     let bare = ReplyText.bare(text)
     for text in [text, bare] {
-      if let index = type.choice(named: text, among: choices) { return index }
+      let index =
+        isDraft
+        ? type.choice(inDraft: text, among: choices) : type.choice(named: text, among: choices)
+      if let index { return index }
     }
     let form = CanonicalAnswer.text(of: bare)
     let label = ChoiceReader.labels.first { form.hasPrefix($0) } ?? ""
@@ -43,7 +49,7 @@ struct ChoiceReader {
       // The index and the text must denote the same choice.
       if words.isEmpty || forms[listIndex] == ReplyText.bare(words) { return listIndex }
     }
-    return leadingChoice(in: form)
+    return isDraft ? leadingChoice(in: form) : nil
   }
 
   /// Returns the index that a number or a letter denotes.

@@ -19,8 +19,9 @@ package protocol RunnableAgent: Sendable {
 /// ```
 ///
 /// One thread writes to the nodes, a `WorkFeed` waits for work, and `concurrency` worker threads
-/// wait for the model. A question whose reply cannot be parsed is reported, and retried when the
-/// agent restarts. An unavailable server is retried for as long as the questions are open.
+/// wait for the model. A reply that is not a valid answer is requested once more, with the error.
+/// After that, a respondent submits a failure, and any other agent retries the question when it
+/// restarts. An unavailable server is retried for as long as the questions are open.
 package final class ModelAgent: RunnableAgent {
   /// The agent's identity and configuration.
   package struct Settings: Sendable {
@@ -170,5 +171,12 @@ package final class ModelAgent: RunnableAgent {
     let remaining = item.deadline.map { $0 - SystemClock.milliseconds } ?? .max
     // An unusable reply is followed by a second request.
     return max(1, min(remaining, 2 * settings.model.timeoutMilliseconds))
+  }
+}
+
+extension ModelAgent.Submission {
+  /// Creates the submission of a first answer.
+  init(_ answer: ProgramAnswer) {
+    self.init(answer: answer, writes: [ModelAgent.Write(list: "answers", body: answer.body)])
   }
 }

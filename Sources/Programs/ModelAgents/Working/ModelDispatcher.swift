@@ -149,7 +149,14 @@ struct ModelDispatcher {
           try nodes.submit($0.body, to: question, list: $0.list)
         }
         switch results.last ?? .accepted(resent: nil) {
-        case .rejected(let reason): report(.refused(question: question, reason: reason))
+        case .invalid(let reason) where completion.work.round == 0:
+          // The item stays unfinished, since the node still lists it.
+          unsent.removeFirst()
+          if submission.answer.error == nil { giveUp(completion.work, after: .unreadable(reason)) }
+          continue
+        case .invalid(let reason), .rejected(let reason):
+          report(.refused(question: question, reason: reason))
+        case .accepted where submission.answer.error != nil: break
         case .accepted(let resent):
           report(.answered(question: question, resent.map { .init(text: $0) } ?? submission.answer))
         }
@@ -210,15 +217,18 @@ struct ModelDispatcher {
       case nil: break
       }
       guard !queue.requeue(reply.item, after: fault, at: now) else { return }
-      let work = dequeueWork(of: reply.item)
-      if work.round > 0 {
-        unsent.append(Completion(work: work))
-      } else if fault == .noAnswer, reply.item.question.countsAnswers {
-        // Only an optimization: without it, the question waits for its deadline.
-        _ = try? nodes.submit(["pass": .bool(true)], to: work.questionID, list: "answers")
-      }
-      report(.failed(question: work.questionID, fault))
+      giveUp(dequeueWork(of: reply.item), after: fault)
     }
+  }
+
+  /// Ends the attempts at an item. An outage is never submitted as a failure, which is final.
+  private mutating func giveUp(_ work: WorkItem, after fault: ModelFault) {
+    if work.round > 0 {
+      unsent.append(Completion(work: work))
+    } else if work.isRespondent, fault.isFinalForQuestion {
+      unsent.append(Completion(work: work, submission: .init(.failure("\(fault)"))))
+    }
+    report(.failed(question: work.questionID, fault))
   }
 
   private mutating func dequeueWork(of item: QuestionQueue.Item) -> WorkItem {

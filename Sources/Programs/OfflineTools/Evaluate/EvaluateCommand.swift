@@ -5,7 +5,7 @@ package import ProgramKit
 
 /// `evaluate`: compares aggregation rules on recorded answers.
 package enum EvaluateCommand {
-  private static let types = AnswerFormat.Kind.allCases.filter { $0 != .choice }
+  private static let types = AnswerFormat.Kind.scalars.filter { $0 != .choice }
 
   package static let command = Subcommand(
     "evaluate", group: .check, summary: "Compare aggregation rules on recorded answers",

@@ -3,6 +3,13 @@ internal import Operations
 
 /// An answer as its author provided it; the node fills in missing fields.
 package struct ProgramAnswer: Equatable, Sendable {
+  private enum Kind: Equatable {
+    case text
+    case structured(JSONValue)
+    case pass
+    case failure(String)
+  }
+
   /// The short form that is compared with other answers; if `nil`, the content is compared.
   package var value: String?
   /// The answer in a sentence.
@@ -10,7 +17,7 @@ package struct ProgramAnswer: Equatable, Sendable {
   package var reasoning: String?
   /// The author's confidence, from 0 to 1.
   package var confidence: JSONValue?
-  private var isPass = false
+  private var kind = Kind.text
 
   package init(
     value: String?, content: String? = nil, reasoning: String? = nil, confidence: JSONValue? = nil
@@ -29,21 +36,49 @@ package struct ProgramAnswer: Equatable, Sendable {
     self.init(value: isShort ? text : nil, content: isShort ? nil : text)
   }
 
-  /// A pass, which lets a question end that waits for the agent.
-  package static var pass: ProgramAnswer {
-    var answer = ProgramAnswer(value: nil)
-    answer.isPass = true
+  /// Creates an answer to a structured question.
+  package init(structured json: JSONValue) {
+    self.init(value: json.compactText)
+    kind = .structured(json)
+  }
+
+  /// Returns a pass, which lets a question end that waits for the agent.
+  package static func pass(reason: String?) -> ProgramAnswer {
+    var answer = ProgramAnswer(value: nil, reasoning: reason)
+    answer.kind = .pass
     return answer
   }
 
-  package var displayText: String { isPass ? "a pass" : value ?? content ?? "" }
+  /// Returns the report that the agent could not answer, which is final for its question.
+  package static func failure(_ error: String) -> ProgramAnswer {
+    var answer = ProgramAnswer(value: nil)
+    answer.kind = .failure(String(error.unicodeScalars.prefix(OperationLimits.shortTextMax)))
+    return answer
+  }
+
+  /// The error, if this is a failure.
+  package var error: String? { if case .failure(let error) = kind { error } else { nil } }
+
+  package var displayText: String {
+    switch kind {
+    case .text, .structured: value ?? content ?? ""
+    case .pass: "a pass"
+    case .failure: "a failure"
+    }
+  }
 
   /// The body of `POST /v1/questions/{id}/answers`.
   package var body: JSONValue {
-    if isPass { return ["pass": .bool(true)] }
-    let texts = [("value", value), ("content", content), ("reasoning", reasoning)]
-    let fields = texts.map { ($0, $1.map { .string($0) }) } + [("confidence", confidence)]
-    return .object(
-      fields.compactMap { key, value in value.map { JSONMember(key: key, value: $0) } })
+    switch kind {
+    case .text:
+      .present([
+        "value": .text(value), "content": .text(content), "reasoning": .text(reasoning),
+        "confidence": confidence,
+      ])
+    case .structured(let json):
+      .present(["value": json, "reasoning": .text(reasoning), "confidence": confidence])
+    case .pass: .present(["pass": .bool(true), "reasoning": .text(reasoning)])
+    case .failure(let error): ["failure": .string(error)]
+    }
   }
 }

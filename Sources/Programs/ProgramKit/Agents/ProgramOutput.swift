@@ -4,17 +4,20 @@ internal import JSONText
 /// The output of a program or an LLM, parsed as an answer.
 ///
 /// The format is a JSON object with `value`, `content`, `reasoning` and `confidence`, which needs
-/// at least `value` or `content`. Other lines, such as logs or a Markdown fence, may surround it.
+/// at least `value` or `content`, or with `pass` or `failure` in their place. Other lines, such as
+/// logs or a Markdown fence, may surround it.
 /// Any other text is the answer itself: the value if it is one short line, otherwise the content.
 package struct ProgramOutput: Equatable, Sendable {
   package let answer: ProgramAnswer
   /// The names of unrecognized fields, verbatim.
   package let unknownFields: [String]
 
-  private static let knownFields = ["value", "content", "reasoning", "confidence"]
+  private static let knownFields = [
+    "value", "content", "reasoning", "confidence", "pass", "failure",
+  ]
 
-  /// Parses a program's complete output.
-  package init(_ output: [UInt8]) throws(ProgramFault) {
+  /// Parses a program's complete output. For a structured question, `value` is an object or an array.
+  package init(_ output: [UInt8], isStructured: Bool = false) throws(ProgramFault) {
     let text = String(decoding: TextDecoder.text(output), as: UTF8.self)
     let lines = ProgramOutput.withoutFence(
       text.split(separator: "\n", omittingEmptySubsequences: false))
@@ -22,7 +25,7 @@ package struct ProgramOutput: Equatable, Sendable {
       throw .malformed("the output is empty")
     }
     if let (json, isLeading) = try ProgramOutput.object(in: lines, from: first) {
-      let answer = try ProgramOutput.answer(json)
+      let answer = try ProgramOutput.answer(json, isStructured: isStructured)
       if isLeading || answer != nil {
         unknownFields = (json.object ?? []).map(\.key).filter {
           !ProgramOutput.knownFields.contains($0)
@@ -74,7 +77,17 @@ package struct ProgramOutput: Equatable, Sendable {
   // MARK: The answer
 
   /// Returns the answer in an object, or `nil` if it has neither value nor content.
-  private static func answer(_ json: JSONValue) throws(ProgramFault) -> ProgramAnswer? {
+  private static func answer(
+    _ json: JSONValue, isStructured: Bool
+  ) throws(ProgramFault) -> ProgramAnswer? {
+    if let error = try text("failure", json) { return .failure(error) }
+    if json["pass"] == .bool(true) { return .pass(reason: try text("reasoning", json)) }
+    if isStructured, let value = json.nonNull("value"), value.string == nil {
+      var answer = ProgramAnswer(structured: value)
+      answer.reasoning = try text("reasoning", json)
+      answer.confidence = try confidence(json)
+      return answer
+    }
     let answer = ProgramAnswer(
       value: try text("value", json), content: try text("content", json),
       reasoning: try text("reasoning", json), confidence: try confidence(json))

@@ -81,7 +81,8 @@ package final class QuestionClient {
       guard refusal.status != 401 && refusal.status != 403 && refusal.status != 429 else {
         throw refusal
       }
-      return .rejected(reason: refusal.detail)
+      let reason = refusal.detail
+      return refusal.kind == "invalid" ? .invalid(reason: reason) : .rejected(reason: reason)
     }
   }
 
@@ -101,6 +102,8 @@ package final class QuestionClient {
 package enum Submitted: Sendable {
   /// It counts, unless a signing client has sent the answer that it had saved earlier.
   case accepted(resent: String?)
-  /// It does not count.
+  /// It is not a valid answer to the question, and the agent may send another.
+  case invalid(reason: String)
+  /// It does not count, and no other would.
   case rejected(reason: String)
 }

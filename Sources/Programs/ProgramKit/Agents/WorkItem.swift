@@ -13,6 +13,10 @@ package struct WorkItem: Sendable {
   /// The name by which a process knows the item, whichever list it came from.
   package var task: String { round == 0 ? questionID : "\(questionID)/\(round)" }
 
+  /// Whether the asker has chosen the agent, and so is told if it fails. Other questions stay
+  /// unanswered then, and can be answered once the agent is repaired.
+  package var isRespondent: Bool { question.nonNull("respondents") != nil }
+
   init(_ question: ResponseDecoder, round: Int64, agent: String) throws(MalformedResponse) {
     self.agent = agent
     questionID = try question.field("id")
