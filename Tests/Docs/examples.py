@@ -81,7 +81,7 @@ try:
     readme()
     tutorial()
     run("swarmoracle", "cluster", "up", "4", "--detach")
-    python("README.md", "CONSENSUS no")
+    python("README.md", "False by agents")
     python("docs/memory.md", "PostgreSQL 15", count=2)
     python("docs/clients.md", "Canberra", count=1)
     python("docs/export.md", "outcomes")

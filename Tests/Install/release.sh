@@ -25,7 +25,7 @@ as_user 'checksums' 'cd /dist && sha256sum --check SHA256SUMS && ! command -v cc
 as_user 'a virtual environment' 'python3 -m venv v'
 as_user 'from pip install to a final outcome' '
   v/bin/pip install /dist/*.whl
-  v/bin/python /opt/readme.py | grep "CONSENSUS no"'
+  v/bin/python /opt/readme.py | grep "False by agents"'
 as_user 'the pytest examples' '
   v/bin/pip install pytest
   v/bin/pytest -p no:cacheprovider /opt/test_manual.py'
@@ -76,4 +76,4 @@ as_user 'the SDK from a git URL' '
   python3 -m venv from-git
   from-git/bin/pip install /dist/swarmoracle_server-*.whl \
     "swarmoracle[server] @ git+file:///srv/clone#subdirectory=Sources/Clients/Python"
-  from-git/bin/python /opt/readme.py | grep "CONSENSUS no"'
+  from-git/bin/python /opt/readme.py | grep "False by agents"'
