@@ -44,7 +44,9 @@ extension SchemaCheck {
       guard isStrict, let text = value.string, let pattern = Self.formats[rule.string ?? ""] else {
         return true
       }
-      return matches(text, "^(\(pattern))$")
+      let whole = "^(\(pattern))$"
+      let mayLackOffset = acceptsLocalTimes && (rule == "time" || rule == "date-time")
+      return matches(text, whole) || mayLackOffset && matches(text + "Z", whole)
     case "uniqueItems":
       guard rule == .bool(true), let items = normalized(value).array else { return true }
       return Set(items.map(\.compact)).count == items.count

@@ -19,6 +19,8 @@ package struct SchemaCheck {
   /// Whether any list of steps beside an answer counts as its explanation, as it does for
   /// consultations that do not vote on closed fields.
   package var omitsAnySteps = false
+  /// Whether a time may lack its offset, as Pydantic writes a naive `datetime`.
+  package var acceptsLocalTimes = false
   /// Whether a decision has `null` for each omitted field that has no default.
   var fillsNulls = false
   var reasonOmission = ReasonOmission.unlessAlone
@@ -58,14 +60,6 @@ package struct SchemaCheck {
       default: survey(keyword.value)
       }
     }
-  }
-
-  private static func percentDecoded(_ text: Substring) -> String {
-    let parts = text.split(separator: "%", omittingEmptySubsequences: false)
-    let rest = parts.dropFirst().flatMap {
-      [UInt8($0.prefix(2), radix: 16) ?? 0] + $0.utf8.dropFirst(2)
-    }
-    return String(decoding: Array(parts[0].utf8) + rest, as: UTF8.self)
   }
 
   /// Returns the path below the value, followed by the fault.
@@ -112,10 +106,7 @@ package struct SchemaCheck {
     guard let reference = reference?.string else { return nil }
     budget -=
       (reference.utf8.count + ((root["$defs"] ?? root["definitions"])?.object?.count ?? 0)) / 8
-    let target =
-      reference.first == "#"
-      ? root[pointer: reference.dropFirst()]
-        ?? root[pointer: Self.percentDecoded(reference.dropFirst())[...]] : nil
+    let target = root[reference: reference]
     if target == nil { obstacle = "it lacks \(reference.prefix(80))" }
     return target
   }
@@ -206,18 +197,6 @@ package struct SchemaCheck {
 }
 
 extension JSONValue {
-  /// The value at a JSON Pointer (RFC 6901).
-  subscript(pointer pointer: Substring) -> JSONValue? {
-    guard pointer.isEmpty || pointer.first == "/" else { return nil }
-    return pointer.split(separator: "/", omittingEmptySubsequences: false).dropFirst().reduce(self)
-    { (value: JSONValue?, token) in
-      guard let items = value?.array else {
-        return value?[String(token.replacing("~1", with: "/").replacing("~0", with: "~"))]
-      }
-      return Int(token).flatMap { items.indices.contains($0) ? items[$0] : nil }
-    }
-  }
-
   var double: Double? {
     guard case .decimal(let number) = self else { return integer.map(Double.init) }
     return Double(String(decoding: number.text, as: UTF8.self))

@@ -1,3 +1,4 @@
+internal import AnswerCore
 package import Operations
 internal import Primitives
 package import Records
@@ -102,7 +103,8 @@ extension Consultation {
       return drafts.filter { keys(of: $0)?.action == keys(of: leading)?.action }
     }
     guard request.procedure.rule == .vote else { return drafts }
-    let remaining = FieldVote.remaining(drafts.map { (fields(of: $0), 1) }).map { drafts[$0] }
+    let vote = FieldVote<[UInt8]>(drafts.map { (fields(of: $0), 1) })
+    let remaining = vote.remaining.map { drafts[$0] }
     let countMax = remaining.map { actionCount(of: $0, in: drafts) }.max()
     return remaining.filter { actionCount(of: $0, in: drafts) == countMax }
   }

@@ -176,8 +176,11 @@ package struct Consultation: Hashable, Sendable {
   /// Returns a contribution as the record keeps it: a large panel has room for fewer fields.
   package func recorded(_ contribution: Contribution) -> Contribution {
     var shortened = contribution
-    let byteCount =
-      FieldVote.fieldsMax(memberCount: panel.members.count) * Contribution.fieldHashBytes
+    // The members share the record, and each needs room for the rest of its contributions.
+    let fieldsPerRecord = 1_620
+    let overheadPerMember = 43
+    let fieldsMax = fieldsPerRecord / panel.members.count - overheadPerMember
+    let byteCount = fieldsMax * Contribution.fieldHashBytes
     shortened.fieldBytes = contribution.fieldBytes.map { Array($0.prefix(byteCount)) }
     return shortened
   }

@@ -1,3 +1,5 @@
+internal import AnswerCore
+
 /// The level of agreement with an answer, among the members that were asked.
 package enum Agreement: Int, CaseIterable, Sendable {
   case unanimous, majority, several, single
@@ -29,7 +31,9 @@ struct WeightedVote<Key: Equatable> {
   /// Counts votes in order, where `nil` is a pass. Once `minimum` voters have answered, it stops
   /// when two support the heaviest answer. `fields` has the closed fields of each vote, if any.
   init(_ votes: [Vote?], fields: [[[UInt8]]] = [], stoppingAfter minimum: Int = .max) {
-    let drafts = zip(votes, fields).map { vote, fields in vote.map { (fields, $0.weight) } }
+    let drafts = zip(votes, fields).map { vote, fields in
+      vote.map { (values: fields, weight: Int64($0.weight)) }
+    }
     var totals = votes.map { _ in (action: UInt64(0), answer: UInt64(0)) }
     var answerCount = 0
     for vote in votes where !hasStopped {
@@ -44,7 +48,7 @@ struct WeightedVote<Key: Equatable> {
       let contenders =
         drafts.isEmpty
         ? (0..<askedCount).filter { votes[$0] != nil }
-        : FieldVote.remaining(Array(drafts.prefix(askedCount)))
+        : FieldVote<[UInt8]>(Array(drafts.prefix(askedCount))).remaining
       winner = contenders.max { totals[$0] < totals[$1] }
       let answer = winner.flatMap { votes[$0]?.answer }
       support = votes.prefix(askedCount).count { $0?.answer == answer }

@@ -7,8 +7,9 @@ internal import SwarmState
 /// Caching outcomes is not enough: any new ground truth may change them, even if the answers are
 /// unchanged.
 struct AnswerCache {
-  /// The capacity in answers, of 24 bytes each. The cache is cleared when it overflows.
+  /// The capacity in answers, of `answerBytes` each. The cache is cleared when it overflows.
   private static let answersMax = 1 << 20
+  private static let answerBytes = 24
   /// The fixed cost of a question, in addition to its answers.
   private static let questionCost = 8
 
@@ -19,10 +20,10 @@ struct AnswerCache {
   subscript(question: QuestionID) -> CountedAnswers? { entries[question] }
 
   mutating func insert(_ answers: CountedAnswers) {
-    let addedCost = answers.count + AnswerCache.questionCost
+    let addedCost = AnswerCache.cost(of: answers)
     guard addedCost <= AnswerCache.answersMax else { return }
     if let old = entries.removeValue(forKey: answers.question) {
-      cost -= old.count + AnswerCache.questionCost
+      cost -= AnswerCache.cost(of: old)
     }
     if cost + addedCost > AnswerCache.answersMax {
       entries.removeAll()
@@ -30,5 +31,9 @@ struct AnswerCache {
     }
     entries[answers.question] = answers
     cost += addedCost
+  }
+
+  private static func cost(of answers: CountedAnswers) -> Int {
+    questionCost + answers.count + answers.valueByteCount / answerBytes
   }
 }

@@ -5,12 +5,13 @@ package struct TrueAnswer: Sendable {
     let features: TextFeatures?
     let claim: Claim?
     let reply: Reply?
-
   }
 
   private let variants: [Variant]
   private let form: AnswerFormat?
   private let question: QuestionWords
+  /// The schema of a structured question, and the ground truth as it reads it.
+  private let structured: (schema: AnswerSchema, truth: AnswerSchema.Ballot)?
 
   /// Parses a ground truth.
   ///
@@ -20,11 +21,15 @@ package struct TrueAnswer: Sendable {
   ///   - aliases: other correct answers.
   ///   - form: the question's answer format.
   ///   - question: the question's words.
+  ///   - schema: the question's schema, if it is structured.
   package init(
     _ value: String, key: AnswerKey, aliases: [String], in form: AnswerFormat?,
-    to question: QuestionWords
+    to question: QuestionWords, schema: String = ""
   ) {
     (self.form, self.question) = (form, question)
+    structured = AnswerSchema(text: schema).flatMap { schema in
+      schema.ballot(of: value).map { (schema, $0) }
+    }
     let texts =
       [(value, key)] + aliases.map { ($0, form?.key(of: $0) ?? CanonicalAnswer.key(of: $0)) }
     variants = texts.map { text, key in
@@ -42,9 +47,15 @@ package struct TrueAnswer: Sendable {
 
   /// Whether an answer is correct: it has the key of the ground truth or an alias, or would be
   /// grouped with one of them if there were no other answers. `nil` leaves it ungraded.
-  package func grade(_ key: AnswerKey, features: TextFeatures?, words: AnswerWords?) -> Bool? {
+  package func grade(_ key: AnswerKey, features: AnswerFeatures?, words: AnswerWords?) -> Bool? {
     if variants.contains(where: { $0.key == key }) { return true }
-    if let features, variants.contains(where: { $0.features?.isNear(features) == true }) {
+    if let (schema, truth) = structured {
+      guard let answer = features?.value.flatMap(schema.ballot) else { return false }
+      return schema.matches(answer, truth: truth)
+    }
+    if let sketch = features?.sketch,
+      variants.contains(where: { $0.features?.isNear(sketch) == true })
+    {
       return true
     }
     if let form, form.readsWholeAnswer {

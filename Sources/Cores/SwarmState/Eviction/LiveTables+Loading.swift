@@ -158,7 +158,7 @@ extension LiveTables {
         var entry = AnswerEntry(answer, lanes.compact(answer.stamp))
         entry.standing = visibleStanding(of: answer, by: agent, under: judgement)
         loading.progress.answers[agent] = entry
-        if let text = answer.text { loading.progress.texts[answer.key] = text }
+        if let text = answer.text { loading.progress.texts.keep(text, for: answer.key) }
         loading.progress.unrevealedCount += entry.awaitsReveal ? 1 : 0
         loading.progress.passCount += entry.isPass ? 1 : 0
       }
@@ -170,7 +170,7 @@ extension LiveTables {
       let message = stored.messages[loading.progress.next - stored.list.count]
       let (key, entry) = entry(of: message)
       loading.progress.messages[key] = entry
-      if let text = message.text { loading.progress.texts[message.key] = text }
+      if let text = message.text { loading.progress.texts.keep(text, for: message.key) }
       loading.progress.next += 1
       budget -= StepCost.review
     }

@@ -20,8 +20,7 @@ package struct StoredAnswer: Hashable, Sendable {
   package let hasStake: Bool
   /// The milliseconds from commitment to reveal; 0 if there was no commitment.
   let revealedAfter: UInt64
-  /// The similarity features, if the question asks for free text.
-  let text: TextFeatures?
+  let text: AnswerFeatures?
   /// The answer's words, if the question is a lenient text question.
   let words: AnswerWords?
   private(set) var erasure: ErasedGrade?

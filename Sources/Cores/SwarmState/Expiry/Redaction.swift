@@ -106,8 +106,8 @@ extension AnswerPosting {
     (value, content, reasoning) = ("", Redaction.placeholder, grade.rawValue)
   }
 
-  func features(for key: AnswerKey) -> TextFeatures? {
-    erasure == nil ? TextFeatures(of: comparedText, key: key) : nil
+  func features(for key: AnswerKey) -> AnswerFeatures? {
+    erasure == nil ? AnswerFeatures(of: comparedText, key: key) : nil
   }
 
   func words(for key: AnswerKey) -> AnswerWords? {
@@ -121,7 +121,7 @@ extension StoredQuestion {
     guard let truth = resolutions.first?.row else { return .ungraded }
     let matcher = TrueAnswer(
       truth.resolution.value, key: truth.key, aliases: aliases.first?.aliases ?? [],
-      in: terms?.form, to: policy?.words ?? QuestionWords())
+      in: terms?.form, to: policy?.words ?? QuestionWords(), schema: terms?.schema ?? "")
     let (key, posting) = (answer.key, answer.posting)
     let isCorrect = matcher.grade(
       key, features: posting.features(for: key), words: posting.words(for: key))

@@ -171,8 +171,8 @@ package struct StoredDebateMessage: Hashable, Sendable {
   let stamp: OperationStamp
   let rowDigest: Digest
   let spelling: UInt16
-  /// The similarity features of a revision, if the question asks for free text.
-  let text: TextFeatures?
+  /// The features of a revision.
+  let text: AnswerFeatures?
   let words: AnswerWords?
   let isErased: Bool
   let refusal: UInt8?

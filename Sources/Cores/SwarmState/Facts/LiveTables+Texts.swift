@@ -3,8 +3,8 @@ package import AnswerCore
 package import Operations
 internal import Primitives
 
-/// The text features of a question's answers, by canonical key.
-typealias AnswerTexts = ChunkedMap<AnswerKey, TextFeatures>
+/// The features of a question's answers, by canonical key.
+typealias AnswerTexts = ChunkedMap<AnswerKey, AnswerFeatures>
 
 /// The matcher for a ground truth that has several accepted phrasings.
 struct TruthMatcher {
@@ -18,13 +18,15 @@ extension QuestionEntry.Posting {
 
   /// Returns a matcher for a ground truth; `nil` when only its own key matches.
   func truth(_ value: String, key: AnswerKey, aliases: [String]) -> TrueAnswer? {
-    guard asksForText || terms?.form.isLenient == true || !aliases.isEmpty else { return nil }
-    return TrueAnswer(value, key: key, aliases: aliases, in: terms?.form, to: words)
+    let schema = terms?.schema ?? ""
+    let needsText = asksForText || terms?.form.isLenient == true || !schema.isEmpty
+    guard needsText || !aliases.isEmpty else { return nil }
+    return TrueAnswer(value, key: key, aliases: aliases, in: terms?.form, to: words, schema: schema)
   }
 }
 
-/// Text features needed for decisions. They are kept while the answers are resident, and derive
-/// from the answers' rows alone.
+/// The `AnswerFeatures` that decisions need. They are kept while the answers are resident, once for
+/// each key, and are no larger than an operation's value.
 ///
 /// The features of a replaced answer stay until eviction, but are never looked up.
 extension LiveTables {
@@ -68,21 +70,27 @@ extension LiveTables {
 
   /// Computes and stores the features of a text, if its key needs them.
   mutating func indexText(_ content: String, _ key: AnswerKey, to question: UInt32) {
-    guard TextFeatures.isFreeTextKey(key) else { return }
-    let isIndexed = texts[question]?.contains(key) ?? false
-    guard !isIndexed else { return }
-    storeFeatures(TextFeatures(of: content, key: key), key, to: question)
+    guard AnswerFeatures.mayExist(of: content, key: key) else { return }
+    if let known = texts[question]?[key], known.supersedes(content) { return }
+    storeFeatures(AnswerFeatures(of: content, key: key), key, to: question)
   }
 
   /// Stores features that were already computed.
-  mutating func storeFeatures(_ features: TextFeatures?, _ key: AnswerKey, to question: UInt32) {
+  mutating func storeFeatures(_ features: AnswerFeatures?, _ key: AnswerKey, to question: UInt32) {
     guard let features else { return }
     var position = texts.search(question)
     if !position.isFound {
       texts.insert(question, AnswerTexts(), at: position)
       position = texts.search(question)
     }
-    texts[position][key] = features
+    texts[position].keep(features, for: key)
   }
+}
 
+extension AnswerTexts {
+  /// Adds the features of an answer, unless those of another with its key supersede them.
+  mutating func keep(_ features: AnswerFeatures, for key: AnswerKey) {
+    if let known = self[key], known.supersedes(features.value ?? "") { return }
+    self[key] = features
+  }
 }

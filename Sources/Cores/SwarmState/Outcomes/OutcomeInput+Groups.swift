@@ -42,6 +42,7 @@ extension OutcomeInput {
     let originalKeys = originals.map(\.key)
     let scaledKeys = Self.onCommonScale(originalKeys, in: form)
     let (similarity, matching) = match(&votes, as: scaledKeys, in: counted, form)
+    groupByVotedFields(&votes, in: counted)
     let finalStart = votes.count > firstCount ? firstCount : 0
     let isGuessed =
       isStrict

@@ -12,7 +12,7 @@ package struct OutcomeInput: Sendable {
   fileprivate enum Location {
     case memory(
       ChunkedMap<UInt32, AnswerEntry>, messages: ChunkedMap<DebateEntryKey, DebateEntry>,
-      texts: AnswerTexts?, lanes: [LaneID])
+      features: AnswerTexts, lanes: [LaneID])
     case storage(EvictedAnswers)
     case cached(CountedAnswers)
   }
@@ -123,7 +123,7 @@ package struct OutcomeInput: Sendable {
   }
 
   var countedInMemory: CountedAnswers {
-    guard case .memory(let answers, let messages, let texts, let lanes) = location else {
+    guard case .memory(let answers, let messages, let features, let lanes) = location else {
       preconditionFailure("a decision needs evicted answers")
     }
     var counted: [(agent: UInt32, answer: AnswerEntry)] = []
@@ -138,13 +138,20 @@ package struct OutcomeInput: Sendable {
           agent: agent, key: answer.key, spelling: answer.spelling, standing: answer.standing,
           words: answer.words)
       }, messages: messages.map { ($0.key, $0.value) },
-      // order: this maps an optional; no hash table is iterated.
-      texts: texts.map { texts in
-        CountedAnswers.texts(
-          (answers.map(\.value.key)
-            + messages.compactMap { $0.key.kind == .revision ? $0.value.key : nil })
-            .map { ($0, texts[$0]) })
-      })
+      features: messages.isEmpty ? features : Self.current(features, answers, messages),
+      asksForText: posted.asksForText)
+  }
+
+  /// Leaves out the features of replaced answers, which a vote could name. They depend on the order
+  /// in which operations arrived.
+  private static func current(
+    _ features: AnswerTexts, _ answers: ChunkedMap<UInt32, AnswerEntry>,
+    _ messages: ChunkedMap<DebateEntryKey, DebateEntry>
+  ) -> AnswerTexts {
+    let revised = messages.compactMap { $0.key.kind == .revision ? $0.value.key : nil }
+    var current = AnswerTexts()
+    for key in answers.map(\.value.key) + revised { current[key] = features[key] }
+    return current
   }
 
   /// The delegates that have not answered yet.
@@ -162,7 +169,7 @@ package struct OutcomeInput: Sendable {
     var lastMessages = ChunkedMap<UInt32, DebateEntry>()
     for (key, message) in counted.messages {
       guard key.round <= rounds, key.kind != .critique, posted.admits(key.agent),
-        mayAnswer(key.agent), posted.offers(message.key), message.key != .pass,
+        mayAnswer(key.agent), posted.offers(message.key), !message.key.isPassOrFailure,
         message.refusal == nil
       else { continue }
       lastMessages[key.agent] = message
@@ -200,11 +207,8 @@ package struct OutcomeInput: Sendable {
     messages.sort { $0.0 < $1.0 }
     return CountedAnswers(
       question: question, version: areAgentsKnown ? evicted.version : nil,
-      list: counted.map(\.answer), messages: messages,
-      texts: posted.asksForText
-        ? CountedAnswers.texts(
-          stored.list.map { ($0.key, $0.text) }
-            + stored.messages.filter { $0.kind == .revision }.map { ($0.key, $0.text) }) : nil)
+      list: counted.map(\.answer), messages: messages, features: stored.features,
+      asksForText: posted.asksForText)
   }
 
   /// Returns the node at which an agent registered, as the index of its first lane.
@@ -254,19 +258,41 @@ package struct CountedAnswers: Sendable {
   var list: [Answer]
   /// The debate messages in key order. Whether one counts depends on its agent.
   var messages: [(DebateEntryKey, DebateEntry)]
-  /// The text features of all answers, counted or not, and of debate revisions, if the question
-  /// asks for text. Used only for lookup.
-  let texts: [AnswerKey: TextFeatures]?
+  /// The features of all answers, counted or not, and of debate revisions.
+  fileprivate let features: AnswerTexts
+  fileprivate let asksForText: Bool
 
   /// The number of answers and debate messages.
   package var count: Int { list.count + messages.count }
 
-  fileprivate static func texts(
-    _ features: [(AnswerKey, TextFeatures?)]
-  ) -> [AnswerKey: TextFeatures] {
-    var texts: [AnswerKey: TextFeatures] = [:]
-    for case (let key, let text?) in features { texts[key] = text }
-    return texts
+  /// The bytes of the values that it holds. O(n).
+  package var valueByteCount: Int { features.reduce(0) { $0 + ($1.value.value?.utf8.count ?? 0) } }
+
+  /// The sketches of the answers, if the question asks for text. Used only for lookup. O(n).
+  var texts: [AnswerKey: TextFeatures]? {
+    guard asksForText else { return nil }
+    var sketches: [AnswerKey: TextFeatures] = [:]
+    for (key, feature) in features { sketches[key] = feature.sketch }
+    return sketches
+  }
+
+  /// Returns the compared text of the structured answer, number or date that has a key.
+  func value(of key: AnswerKey) -> String? { features[key]?.value }
+
+  /// Returns the compared text of a vote; see `value(of:)` of a key.
+  func value(of vote: CastVote) -> String? { value(of: vote.ownKey ?? vote.key) }
+}
+
+extension StoredAnswers {
+  fileprivate var features: AnswerTexts {
+    var features = AnswerTexts()
+    for answer in list {
+      if let feature = answer.text { features.keep(feature, for: answer.key) }
+    }
+    for message in messages {
+      if let feature = message.text { features.keep(feature, for: message.key) }
+    }
+    return features
   }
 }
 
@@ -290,6 +316,8 @@ struct CastVote {
   var words: AnswerWords?
   /// What matching has ignored to put it into its group.
   var guess = Guess.none
+  /// The key of a structured answer, once `key` is that of its group.
+  var ownKey: AnswerKey?
 }
 
 /// A mismatch between an evicted question's stored answers and its snapshot: an answer arrived in
@@ -317,7 +345,7 @@ extension LiveTables {
       location: questions[Int(index)].isResident
         ? .memory(
           visibleAnswers(to: index), messages: questions[Int(index)].messages,
-          texts: posted.asksForText ? texts[index] ?? AnswerTexts() : nil, lanes: lanes.ids)
+          features: texts[index] ?? AnswerTexts(), lanes: lanes.ids)
         : .storage(evictedAnswers(to: index)))
   }
 

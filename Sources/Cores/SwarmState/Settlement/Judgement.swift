@@ -26,7 +26,7 @@ final class Judgement: Sendable {
   /// Returns the standing of a plain or revealed answer from an agent that may answer. `isEarly`
   /// returns whether the answer precedes the resolution.
   func standing(
-    of key: AnswerKey, _ text: @autoclosure () -> TextFeatures?, _ words: AnswerWords?,
+    of key: AnswerKey, _ text: @autoclosure () -> AnswerFeatures?, _ words: AnswerWords?,
     _ erasure: ErasedGrade?,
     at milliseconds: UInt64,
     revealedAfter: UInt64, by agent: UInt32, isEarly: (CompactStamp) -> Bool

@@ -48,15 +48,18 @@ extension QuestionReader {
   package func grade(_ row: AnswerRow, by truth: ResolutionSummary, in form: AnswerFormat?) -> Bool?
   {
     let words = backend.lookUp { $0.words(of: row.posting.question) }
+    let isStructured = form?.kind == .structured
+    let schema = isStructured ? summary(of: row.posting.question)?.terms?.schema : nil
     let matcher = TrueAnswer(
-      truth.value, key: truth.key, aliases: truth.aliases, in: form, to: words)
+      truth.value, key: truth.key, aliases: truth.aliases, in: form, to: words,
+      schema: schema ?? "")
     if let erasure = row.posting.erasure {
       guard row.key != truth.key else { return true }
       return matcher.grade(erased: row.key, as: erasure, isCorrected: !truth.corrections.isEmpty)
     }
     let text = row.comparedText
     return matcher.grade(
-      row.key, features: TextFeatures(of: text, key: row.key),
+      row.key, features: AnswerFeatures(of: text, key: row.key),
       words: AnswerWords(of: text, key: row.key))
   }
 
