@@ -1,6 +1,7 @@
 """Never run: `mypy --strict` checks it, and reports each `type: ignore` that hides no error."""
 
 import datetime
+import enum
 from typing import Any, assert_type
 
 from swarmoracle import Assignment, AsyncSwarmOracle, Event, EventStream, Reply, SwarmOracle, SwarmOracleError, Worker
@@ -42,6 +43,24 @@ def workers(swarm: SwarmOracle) -> None:
 
     assert_type(swarm.serve(answer, background=True), Worker)
     swarm.serve(lambda question: question.choices[0], concurrency=8)
+
+
+class Risk(enum.Enum):
+    LOW = "low"
+    HIGH = "high"
+
+
+async def decisions(swarm: SwarmOracle, other: AsyncSwarmOracle, worker: Worker) -> None:
+    assert_type(swarm.decide("May it?", ["ada", worker, other], type=bool, rule="all", review=True).value, bool)
+    assert_type(swarm.decide("Which?", ["ada"], type=Risk, rule=2).responses[0].value, Risk | None)
+    assert_type(swarm.decide("Which?", ["ada"], type=set[Risk]).value, set[Risk])
+    assert_type(swarm.decide("Which?", ["ada"], type=[Risk.LOW, Risk.HIGH]).value, Risk)
+    assert_type(swarm.decide("Which?", ["ada"], choices=[1, 2]).value, int)
+    swarm.decide("May it?", ["ada"], type=bool, rule="most")  # type: ignore[call-overload]
+    swarm.questions.ask("Which?", type=Risk, respondents=["ada", worker], deadline_seconds=60)
+    decision = await other.decide("How much?", ["ada"], type=float)
+    assert_type(decision.value, float)
+    await decision.receipt.save("receipt.json")
 
 
 def labels(swarm: SwarmOracle, worker: Worker) -> None:

@@ -154,15 +154,15 @@ class Embedded(Case):
             self.assertEqual(self.asker.outcome(question, timeout=SECONDS).winner, "a")
         self.assertEqual(self.locks(), [])
 
-    def test_functions_that_raise_or_return_nonsense_pass(self):
+    def test_functions_that_raise_or_return_nonsense_fail(self):
         functions = [mock.Mock(side_effect=results) for results in ([OSError(), "a"], ["z"] * 3, KeyError)]
         with self.assertLogs("swarmoracle.worker"):
             for agent, function in zip(self.agents, functions, strict=True):
                 agent.serve(function, background=True)
             question = self.ask(1, minimum_answers=1)
             self.assertTrue(self.asker.outcome(question, timeout=SECONDS).settled)
-        passed = {answer.agent: bool(answer.passed) for answer in self.asker.answers.list(question)}
-        self.assertEqual([passed[agent] for agent in self.respondents], [False, True, True])
+        failed = {answer.agent: bool(answer.failed) for answer in self.asker.answers.list(question)}
+        self.assertEqual([failed[agent] for agent in self.respondents], [False, True, True])
         self.assertEqual([function.call_count for function in functions], [2, 3, 3])
 
 

@@ -1,3 +1,5 @@
+import type { DecisionReceipt } from "./receipt.js";
+
 /** Options of every call. */
 export interface CallOptions {
   /** The timeout of the call in milliseconds, including retries. */
@@ -12,10 +14,14 @@ export class SwarmOracleError extends Error {
    * With a signing key also "verification-failure": no node proved its response, though a write may have
    * been applied; and "inconclusive": a faulty node could have chosen the winner by omitting answers.
    * From `serve` also "journal-failed": the journal of statements cannot be read or written.
-   * From `outcome` also "outcome-timeout": the question is not settled yet. */
+   * From `outcome` also "outcome-timeout": the question is not settled yet.
+   * From `decide` also "no-decision": the question has ended without a value on which the caller may act. */
   kind: ErrorKind | "verification-failure" | "inconclusive" | "journal-failed";
-  /** For "outcome-timeout", the tentative outcome, whose leader can still change. */
+  /** For "outcome-timeout", the tentative outcome, whose leader can still change; for "no-decision", the settled one. */
   outcome?: TentativeOutcome;
+  /** For "no-decision", the question, and the response of each juror. */
+  questionId?: string;
+  responses?: JurorResponse<unknown>[];
   /** For "inconclusive", what the call would have returned. */
   result?: unknown;
   status?: number;
@@ -102,14 +108,23 @@ export interface LocksResource {
   hold<Result>(name: string, body: (lock: HeldLock) => Result, options?: HoldOptions): Promise<Awaited<Result>>;
 }
 
-/** A full answer of a worker's function. It needs `value` or `content`. */
-export interface Reply {
-  value?: string | number | boolean;
+/** A full answer of a worker's function. It needs `value` or `content`. If the question has no schema, a plain object
+ * with these fields will do. */
+export class Reply {
+  constructor(fields: Reply);
+  value?: string | number | boolean | object;
   content?: string;
   reasoning?: string;
+  /** Self-rated, from 0 to 1. It carries no weight. */
   confidence?: number;
   /** Ignored in a debate. */
   stake?: number;
+}
+
+/** The result of a worker's function that declines to answer. */
+export class Pass {
+  constructor(reason?: string);
+  reason?: string;
 }
 
 /** An agent's latest answer in a debate. A function may return one to adopt it. */
@@ -129,10 +144,13 @@ export interface Assignment extends Omit<Question, "answers"> {
   answers: Position[];
   /** This agent's position in a debate. */
   ownAnswer?: Position;
+  /** The reason why the function's previous call for this question failed. */
+  lastError?: string;
 }
 
-/** A value, a full answer, or nothing: a pass, which in a debate keeps the agent's position. */
-export type AnswerResult = string | number | boolean | Reply | null | undefined | void;
+/** A value, a full answer, or a pass, which in a debate keeps the agent's position. Nothing is a pass too. If the
+ * question has a schema, an object, an array or a set is the value. */
+export type AnswerResult = string | number | boolean | Reply | Pass | object | null | undefined | void;
 
 export type AnswerFunction = (question: Assignment) => AnswerResult | PromiseLike<AnswerResult>;
 
@@ -145,6 +163,73 @@ export interface ServeOptions {
   journal?: string;
   /** Stops the worker gracefully. */
   signal?: AbortSignal;
+}
+
+/** An agent's name, ID or registration, its client, or the promise that the client's `serve` has returned. */
+export type Respondent = string | { id: string } | SwarmOracle | Promise<void>;
+
+export type Choice = string | number | boolean;
+
+/** The type of a question's answers: a constructor, the name of an API type, the choices, or a JSON Schema. */
+export type AnswerType =
+  | BooleanConstructor | NumberConstructor | StringConstructor | NonNullable<Question["type"]> | ReadonlyArray<Choice>
+  | { [keyword: string]: unknown };
+
+/** The options that `questions.ask` and `decide` share. */
+export interface QuestionOptions extends Omit<BatchQuestion, "text" | "key" | "type" | "choices" | "respondents"> {
+  consistency?: "local" | "quorum" | "final";
+  type?: AnswerType;
+  choices?: ReadonlyArray<Choice>;
+}
+
+export interface QuestionsResource {
+  /** Posts a question, with the types and the respondents that `decide` takes. */
+  ask(
+    text: string,
+    options: CallOptions & QuestionOptions & { respondents?: ReadonlyArray<Respondent>; idempotencyKey?: string },
+  ): Promise<QuestionPosted>;
+}
+
+export interface DecideOptions extends Omit<QuestionOptions, "deadline" | "deadlineSeconds" | "schema" | "rule"> {
+  /** "majority" (the default), "all", a number of jurors that is more than half, or "weighted". */
+  rule?: "majority" | "all" | "weighted" | number;
+  /** The milliseconds until the jurors' deadline. Default: 300,000. */
+  timeout?: number;
+  /** Whether to wait, without a time limit, for a person to decide what the jurors have not. */
+  review?: boolean;
+  /** With it, a repeated call finds the same question, also in another process. */
+  key?: string;
+  /** Cancels the wait, but not the question. */
+  signal?: AbortSignal;
+}
+
+export interface JurorResponse<Value> extends Omit<AgentResponse, "value" | "choice"> {
+  /** Present if `kind` is "value". */
+  value?: Value;
+}
+
+/** A value that met the rule, or that a reviewer gave. Like every object it is truthy: test `value`. */
+export interface Decision<Value> {
+  value: Value;
+  decidedBy: "agents" | "resolver";
+  questionId: string;
+  responses: JurorResponse<Value>[];
+  /** For a number, the weighted median of all answers. */
+  estimate?: number;
+  /** For a structured value, the jurors' agreement on each field. */
+  fields: FieldAgreement[];
+  /** The ID of the agent that gave the value, if the jurors did not. */
+  reviewer?: string;
+  /** The reviewer's reason. */
+  reason?: string;
+  /** It is fetched on first use, so use it before you close the client. */
+  receipt: DecisionReceipt;
+}
+
+/** A settled outcome. */
+export interface Outcome extends Omit<TentativeOutcome, "answer"> {
+  /** The answer to use: the ground truth, else the consensus. A boolean for a boolean question without choices. */
+  answer?: string | boolean;
 }
 
 /** The client has moved to another node; or it has dropped a consistency token that its node cannot
@@ -200,7 +285,31 @@ export class SwarmOracle {
   /** Adds the other members to the nodes that the client fails over to, and returns all URLs. */
   discover(options?: CallOptions): Promise<string[]>;
   /** Waits until a question is settled. Rejects with "outcome-timeout" after `timeout`, 60 s by default. */
-  outcome(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" }): Promise<TentativeOutcome>;
+  outcome(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" }): Promise<Outcome>;
+  /** Asks jurors, and waits until their answers meet the rule. Rejects with "no-decision" if they do not. The type of
+   * the value follows from `choices` or `type`; for a JSON Schema, name it: `decide<Verdict>(…)`. */
+  decide<Value extends Choice>(
+    text: string,
+    jurors: ReadonlyArray<Respondent>,
+    options: Omit<DecideOptions, "type" | "choices">
+      & ({ choices: ReadonlyArray<Value>; type?: AnswerType } | { type: ReadonlyArray<Value> }),
+  ): Promise<Decision<Value>>;
+  decide(
+    text: string, jurors: ReadonlyArray<Respondent>, options: DecideOptions & { type: BooleanConstructor | "boolean" },
+  ): Promise<Decision<boolean>>;
+  decide(
+    text: string,
+    jurors: ReadonlyArray<Respondent>,
+    options: DecideOptions & { type: NumberConstructor | "integer" | "decimal" },
+  ): Promise<Decision<number>>;
+  decide(
+    text: string,
+    jurors: ReadonlyArray<Respondent>,
+    options: DecideOptions & { type: StringConstructor | "short" | "free" | "exact" | "date" },
+  ): Promise<Decision<string>>;
+  decide<Value = unknown>(
+    text: string, jurors: ReadonlyArray<Respondent>, options?: DecideOptions,
+  ): Promise<Decision<Value>>;
   /** Answers the agent's questions and debates with a function, and shares them with its other processes.
    * Resolves once `signal` has aborted and the calls in progress have ended. Rejects if a node refuses to
    * list the work, as for a revoked token, and with "closed" after `close`. */

@@ -1,5 +1,5 @@
 // The JavaScript SDK for SwarmOracle: one module without dependencies, for browsers and Node 18 or later.
-// Only a signing key also needs the folder `signing`, and only `serve` the folder `worker`.
+// Only a signing key also needs the folder `signing`, `serve` the folder `worker`, and `decide` the whole package.
 //
 //   const swarm = new SwarmOracle(["http://127.0.0.1:8001", "http://127.0.0.1:8002"], { token });
 //   const question = await swarm.questions.ask("What is the capital of Australia?");
@@ -27,6 +27,14 @@ async function importWorker() {
     return await import("./worker/worker.js");
   } catch (cause) {
     throw new Error("serve needs the SDK's folder `worker` beside swarmoracle.js", { cause });
+  }
+}
+
+async function importDecide() {
+  try {
+    return await import("./decide/decide.js");
+  } catch (cause) {
+    throw new Error("decide, and names or types in a question, need the SDK's whole package", { cause });
   }
 }
 
@@ -70,6 +78,32 @@ const notSent = ["ECONNREFUSED", "ENOTFOUND", "EAI_AGAIN", "EHOSTUNREACH", "UND_
 const registeredKeys = new Map();
 // Marks the errors of every copy of this module.
 const errorMark = Symbol.for("swarmoracle.error");
+// Tells the folder `worker` a function's reply or pass from a structured value.
+const resultMark = Symbol.for("swarmoracle.result");
+// The client of each promise that `serve` has returned.
+const servingClients = new WeakMap();
+
+/** A full answer of a worker's function. If the question has no schema, a plain object will do. */
+export class Reply {
+  constructor(fields) {
+    Object.assign(this, fields);
+  }
+
+  get [resultMark]() {
+    return "reply";
+  }
+}
+
+/** The result of a worker's function that declines to answer. */
+export class Pass {
+  constructor(reason) {
+    this.reason = reason;
+  }
+
+  get [resultMark]() {
+    return "pass";
+  }
+}
 
 /** The error of a failed call. `kind` is the last part of the problem's type, such as
  * "already-answered"; "unreachable" when no node responded, "closed" when the client was closed. */
@@ -152,6 +186,12 @@ export class SwarmOracle {
         };
       }
     }
+    const { ask } = this.questions;
+    this.questions.ask = (...given) => {
+      const [text, options] = given;
+      if (isPlainQuestion(options)) return ask(...given);
+      return importDecide().then(async ({ askOptions }) => ask(text, await askOptions(this.#caller(), options)));
+    };
     this.keys.watch = (prefix, options = {}) => {
       const all = isOptions(prefix) ? prefix : { ...options, prefix };
       return this.#stream(new Watching(all), all);
@@ -303,8 +343,16 @@ export class SwarmOracle {
   }
 
   /** Waits until a question is settled. After `timeout` milliseconds it throws "outcome-timeout",
-   * with the tentative outcome as `outcome`. */
+   * with the tentative outcome as `outcome`. The `answer` of a boolean question without choices is a boolean. */
   async outcome(questionId, { timeout = 60_000, signal, consistency } = {}) {
+    const outcome = await this.#outcome(questionId, { timeout, signal, consistency });
+    if (typeof outcome.value !== "boolean") return outcome;
+    const { choices } = await this.questions.get(questionId, { signal, consistency });
+    return choices.length > 0 ? outcome : { ...outcome, answer: outcome.value };
+  }
+
+  /** With `until` "resolved", it also waits until the question has a value. */
+  async #outcome(questionId, { timeout, signal, consistency, until }) {
     const end = performance.now() + timeout;
     let waitsAtNode = true;
     for (let pause = 250; ; pause = Math.min(pause * 1.5, 2_000)) {
@@ -315,6 +363,7 @@ export class SwarmOracle {
       const wait = waitsAtNode && mayWait ? Math.floor(this.#outcomeWait(end - sentAt)) : 0;
       const options = { signal, timeout: Math.max(end - sentAt, 0) + 1_000 };
       if (consistency) options.consistency = consistency;
+      if (until) options.until = until;
       if (wait > 0) options.waitMilliseconds = wait;
       let outcome;
       try {
@@ -329,7 +378,7 @@ export class SwarmOracle {
         slots.release();
       }
       const now = performance.now();
-      if (outcome.settled) return outcome;
+      if (outcome.settled && (!until || outcome.decidedBy)) return outcome;
       if (now >= end) {
         const message = `question ${questionId} is not settled yet: wait longer, or close it`;
         throw new SwarmOracleError("outcome-timeout", message, { outcome });
@@ -345,9 +394,45 @@ export class SwarmOracle {
     return Math.min(left, outcomeWaitMilliseconds);
   }
 
+  /** Asks jurors, and waits until their answers meet the rule. Throws "no-decision" if they do not. */
+  async decide(text, jurors, { signal, ...options } = {}) {
+    const { Deciding } = await importDecide();
+    // It has no time limit, and tells of `close`.
+    const stopping = this.#limit(timerMax, signal);
+    stopping.pause();
+    try {
+      return await new Deciding(this.#caller(), options, stopping.signal).run(text, jurors);
+    } finally {
+      stopping.end();
+    }
+  }
+
+  /** Returns what the folder `decide` needs of this client. */
+  #caller() {
+    return {
+      client: this,
+      isID,
+      signer: () => this.#signer(),
+      wait: (questionId, options) => this.#outcome(questionId, options),
+      noDecision: (message, members) => new SwarmOracleError("no-decision", message, members),
+      digest: sha256,
+      agentOf: async (respondent) => {
+        const client = servingClients.get(respondent) ?? respondent;
+        if (!(client instanceof SwarmOracle)) return undefined;
+        return (await client.#signer()) ?? (await client.agents.me()).id;
+      },
+    };
+  }
+
   /** Answers the agent's questions and debates with a function, until `signal` aborts and the calls in
    * progress have ended. */
-  async serve(answer, { signal, journal, ...options } = {}) {
+  serve(answer, options) {
+    const serving = this.#serve(answer, options);
+    servingClients.set(serving, this);
+    return serving;
+  }
+
+  async #serve(answer, { signal, journal, ...options } = {}) {
     const { Worker } = await importWorker();
     const client = this.#followingMajority();
     const worker = new Worker(client, answer, options);
@@ -408,11 +493,18 @@ export class SwarmOracle {
     return { ...signing, key: file.key };
   }
 
+  /** Returns the ID of the signing key's agent, if there is a key. */
+  async #signer() {
+    if (!this.#keyFile) return undefined;
+    const { key, uuid } = await this.#signing();
+    return uuid(key.id);
+  }
+
   /** Has all statements pass through a journal. Returns it, and the key's agent. */
   async #openJournal(path) {
     if (!path) throw new TypeError("a signing key needs { journal: PATH }, the same in all processes that use the key");
-    const { Journal, key, uuid } = await this.#signing();
-    const agent = uuid(key.id);
+    const { Journal, key } = await this.#signing();
+    const agent = await this.#signer();
     this.#journal = await Journal.open(path, key);
     return { agent, journal: this.#journal };
   }
@@ -1333,6 +1425,21 @@ function isOptions(value) {
   return typeof value === "object" && value !== null;
 }
 
+function isID(name) {
+  return typeof name === "string" && /^[0-9a-f]{8}(-?[0-9a-f]{4}){3}-?[0-9a-f]{12}$/i.test(name);
+}
+
+/** Whether the options of `questions.ask` are as the API takes them. */
+function isPlainQuestion(options) {
+  const respondents = options?.respondents ?? [];
+  return typeof (options?.type ?? "") === "string" && Array.isArray(respondents) && respondents.every(isID);
+}
+
+async function sha256(text) {
+  const crypto = globalThis.crypto ?? (await builtin("crypto")).webcrypto;
+  return hex(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))));
+}
+
 function ownNodes() {
   return globalThis.location?.origin ?? environment("SWARMORACLE_API") ?? [];
 }
@@ -1346,7 +1453,10 @@ function nodeURL(name) {
 }
 
 function random(crypto, count) {
-  const bytes = crypto.getRandomValues(new Uint8Array(count));
+  return hex(crypto.getRandomValues(new Uint8Array(count)));
+}
+
+function hex(bytes) {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }
 

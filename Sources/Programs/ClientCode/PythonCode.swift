@@ -1,5 +1,11 @@
 /// The generator of the Python client's types, errors and methods.
 struct PythonCode {
+  /// The base classes of the objects whose truth value would be mistaken for an answer's.
+  private static let baseClasses = [
+    "TentativeOutcome": "OutcomeModel", "FinalOutcome": "OutcomeModel",
+    "AgentResponse": "ResultModel",
+  ]
+
   private(set) var text = ""
 
   init(_ interface: ClientInterface) {
@@ -16,7 +22,7 @@ struct PythonCode {
 
       from ._errors import SwarmOracleError
       from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
-      from ._model import OMITTED, condition
+      from ._model import OMITTED, OutcomeModel, ResultModel, condition
       from ._model import Timestamp, TypedEvent, camel_case
 
 
@@ -90,7 +96,7 @@ struct PythonCode {
   }
 
   private mutating func write(_ schema: ClientSchema, _ objects: Set<String>) {
-    line("\n\nclass \(schema.name)(Model):")
+    line("\n\nclass \(schema.name)(\(PythonCode.baseClasses[schema.name] ?? "Model")):")
     var shapes: [String] = []
     for field in schema.fields {
       let type = PythonCode.result(field.type)

@@ -9,7 +9,7 @@ import { text as readText } from "node:stream/consumers";
 import { describe, mock, test } from "node:test";
 import { useErrorClass } from "../../../Sources/Clients/JavaScript/signing/error.js";
 import { Journal, answerSlot } from "../../../Sources/Clients/JavaScript/signing/journal.js";
-import { SwarmOracle, SwarmOracleError } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+import { Pass, Reply, SwarmOracle, SwarmOracleError } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
 import { persist } from "../../../Sources/Clients/JavaScript/worker/retry.js";
 
 // The journal's tests use it without a client.
@@ -102,12 +102,26 @@ describe("a worker", { concurrency: true }, () => {
     assert.deepEqual(last, ["POST answers", "POST answers", "DELETE leases"]);
   });
 
-  test("passes after three calls that throw or return something invalid", async (t) => {
+  test("reports a failure after three calls that throw or return something invalid", async (t) => {
     const node = await mockNode(t, [item("broken")], { "POST answers": inTurn(problem("invalid", 422)) });
     const results = [() => assert.fail("the model is down"), () => ({ valeu: 7 }), () => "Darwin"];
     await serve(node, () => results.shift()());
-    assert.deepEqual(node.bodies("POST answers"), [{ value: "Darwin" }, { pass: true }]);
+    const failure = 'the answer "Darwin" was refused: because';
+    assert.deepEqual(node.bodies("POST answers"), [{ value: "Darwin" }, { failure }]);
     assert.ok(warn.mock.calls.some(({ arguments: [, , error] }) => error?.message === "the model is down"));
+  });
+
+  test("sends an object or a set as the value of a question with a schema, and a pass with its reason", async (t) => {
+    const node = await mockNode(t, ["a", "b", "c"].map((id) => ({ ...item(id), question: { id, schema: {} } })));
+    const reply = new Reply({ value: new Set(["y", "x"]), reasoning: "Both apply." });
+    const answer = t.mock.fn(inTurn({ price: NaN }, { value: 1 }, reply, new Pass("It is not\0 my field.")));
+    await serve(node, answer);
+    assert.deepEqual(node.bodies("POST answers"), [
+      { value: { value: 1 } },
+      { value: ["x", "y"], reasoning: "Both apply." },
+      { pass: true, reasoning: "It is not my field." },
+    ]);
+    assert.equal(answer.mock.calls[1].arguments[0].lastError, "RangeError: price is NaN");
   });
 
   test("does not send a huge answer", async (t) => {
@@ -211,6 +225,7 @@ describe("a worker in a debate", () => {
   test("only votes if it keeps its answer, passes, or has already revised", async (t) => {
     assert.deepEqual(await debate(t, () => 7), []);
     assert.deepEqual(await debate(t, () => null), []);
+    assert.deepEqual(await debate(t, () => new Pass("I have nothing to add.")), []);
     assert.deepEqual(await debate(t, () => 1, [{ ...own, value: "9" }]), []);
   });
 });

@@ -1,5 +1,5 @@
 // Is never run: the compiler of TypeScript says whether the client's types fit.
-import { SwarmOracle, SwarmOracleError, type Question, type SwarmEvent } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+import { Pass, Reply, SwarmOracle, SwarmOracleError, type Question, type SwarmEvent } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
 
 export async function use(swarm: SwarmOracle): Promise<Question[]> {
   const asked = await swarm.questions.ask("Why?", { choices: ["a", "b"], timeout: 1_000 });
@@ -46,6 +46,21 @@ export async function serving(swarm: SwarmOracle, signal: AbortSignal): Promise<
   await swarm.serve((question) => question.choices[0], { concurrency: 4, categories: ["factual"], signal });
   await swarm.serve(async ({ round, answers, ownAnswer }) => (round > 0 ? (answers[0] ?? ownAnswer) : { value: 7 }));
   await swarm.serve(() => {}, { journal: "agent.journal" });
-  // @ts-expect-error: a list is no answer.
-  await swarm.serve((question) => question.choices);
+  await swarm.serve((question) => (question.schema ? new Reply({ value: ["a"] }) : new Pass("It has no schema.")));
+  // @ts-expect-error: a symbol is no answer.
+  await swarm.serve(() => Symbol());
+}
+
+export async function deciding(swarm: SwarmOracle): Promise<[boolean, number, "a" | "b", "a" | "b", string]> {
+  const jurors = ["ada", swarm, swarm.serve(() => true)];
+  await swarm.questions.ask("Why?", { type: Boolean, respondents: jurors, rule: 2 });
+  const decision = await swarm.decide("May it?", jurors, { type: Boolean, rule: "all", review: true, key: "k" });
+  await decision.receipt.save("receipt.json");
+  // @ts-expect-error: no rule has this name.
+  await swarm.decide("May it?", jurors, { type: Boolean, rule: "most" });
+  const number = await swarm.decide("How many?", jurors, { type: "integer" });
+  const choice = await swarm.decide("Which?", jurors, { choices: ["a", "b"] });
+  const listed = await swarm.decide("Which?", jurors, { type: ["a", "b"] });
+  const object = await swarm.decide<{ risk: string }>("Which?", jurors, { type: { type: "object" } });
+  return [decision.value, number.value, choice.value, listed.value, object.value.risk];
 }

@@ -74,7 +74,7 @@ describe("workers", { concurrency: true }, () => {
     assert.deepEqual(seen.sort(), [["Canberra", 2], ["Perth", 2], ["Sydney", 2]]);
   });
 
-  test("a function that throws, or whose answer the node rejects, is retried and then passes", async (t) => {
+  test("a function that throws, or whose answer the node rejects, is retried and then fails", async (t) => {
     t.mock.method(console, "warn", () => {});
     const agent = await register("Broken");
     const answer = t.mock.fn(() => "Darwin");
@@ -83,7 +83,7 @@ describe("workers", { concurrency: true }, () => {
     });
     serve(t, agent, answer);
     const { question, settled } = await decide([agent]);
-    const { value: { passed } } = await asker.answers.list(question).next();
-    assert.deepEqual([settled, passed, answer.mock.callCount()], [true, true, 3]);
+    const { value: { failed } } = await asker.answers.list(question).next();
+    assert.deepEqual([settled, failed, answer.mock.callCount()], [true, true, 3]);
   });
 });

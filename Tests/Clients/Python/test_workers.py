@@ -16,7 +16,7 @@ from urllib.parse import parse_qsl, urlsplit
 
 import swarmoracle
 from fake_node import FakeNode, problem
-from swarmoracle import AsyncSwarmOracle, Reply, SwarmOracle, _outcome, _pools, _retry, _serving, _work
+from swarmoracle import AsyncSwarmOracle, Pass, Reply, SwarmOracle, _outcome, _pools, _retry, _serving, _work
 
 SECONDS = 20
 FUTURE, PAST = "2999-01-01T00:00:00.000Z", "2000-01-01T00:00:00.000Z"
@@ -103,6 +103,7 @@ class Answers(Case):
     def test_a_result_is_a_value_a_full_answer_or_a_pass(self):
         cases = [
             (0, {"value": 0}), (False, {"value": False}), (None, {"pass": True}),
+            (Pass("It is not\0 my field."), {"pass": True, "reasoning": "It is not my field."}),
             ({"value": "a", "stake": 1}, {"value": "a", "stake": 1}),
             (Reply(content="It is so.", confidence=0.9), {"content": "It is so.", "confidence": 0.9}),
         ]
@@ -111,7 +112,7 @@ class Answers(Case):
             self.node.add(item(f"q{number}"))
             self.assertEqual(self.posted(), ("answers", body))
         question = function.call_args.args[0]
-        self.assertEqual((question.text, question.round, question.answers), ("q4", 0, []))
+        self.assertEqual((question.text, question.round, question.answers), ("q5", 0, []))
         self.assertEqual((question.own_answer, question.unit), (None, None))
         self.assertEqual(query_of(self.node.sent("POST", "/answers")[0]), {})
         poll = query_of(self.node.sent("GET", "/work")[0])
@@ -119,11 +120,13 @@ class Answers(Case):
         self.assertRegex(poll["worker"], r"^workers/self/creative\+factual/\w+$")
         self.assertEqual(len(self.node.sent("POST", "/locks/")), 1)
 
-    def test_a_failing_function_is_retried_and_then_passes(self):
+    def test_a_failing_function_is_retried_and_then_fails(self):
         with self.assertLogs("swarmoracle.worker") as logs:
-            self.serve(KeyError("first"), "a", OSError(), {"valeu": 1}, float("nan"), "unused")
+            function = self.serve(KeyError("first"), "a", {"valeu": 1}, float("nan"), OSError("\ud800x" * 9_999))
             self.node.add(item("q1"), item("q2"))
-            self.assertEqual([self.posted()[1], self.posted()[1]], [{"value": "a"}, {"pass": True}])
+            self.assertEqual(self.posted()[1], {"value": "a"})
+            self.assertRegex(self.posted()[1]["failure"], r"^OSError:( x){400,500}$")
+        self.assertEqual(function.call_args_list[1].args[0].last_error, "KeyError: 'first'")
         self.assertIn("KeyError: 'first'", logs.output[0])
 
     def test_a_huge_answer_is_not_sent(self):
@@ -135,14 +138,30 @@ class Answers(Case):
         with self.assertLogs("swarmoracle.worker") as logs:
             self.serve(*[asyncio.CancelledError()] * 3)
             self.node.add(item("q"))
-            self.assertEqual(self.posted()[1], {"pass": True})
+            self.assertEqual(self.posted()[1], {"failure": "asyncio.exceptions.CancelledError"})
         self.assertEqual(sum("CancelledError" in line for line in logs.output), 3)
 
     def test_an_answer_that_the_node_rejects_counts_as_a_failure(self):
         self.node.scripts["answers"] = [problem("invalid", 422)] * 3
         function = self.serve("a", "b", "c", "unused")
         self.node.add(item("q"))
-        self.assertEqual((self.posted()[1], function.call_count), ({"pass": True}, 3))
+        self.assertEqual(self.posted()[1], {"failure": "the answer 'c' was refused: because"})
+        self.assertEqual(function.call_count, 3)
+
+    def test_a_dict_is_the_value_of_a_question_with_a_schema(self):
+        function = self.serve({"value": 1}, Reply({"b", "a"}, reasoning="Both apply."))
+        for name, body in ("q1", {"value": {"value": 1}}), ("q2", {"value": ["a", "b"], "reasoning": "Both apply."}):
+            self.node.add(item(name) | {"question": {"id": name, "schema": {"type": "object"}, "rule": "all"}})
+            self.assertEqual(self.posted()[1], body)
+        question = function.call_args.args[0]
+        self.assertEqual((question.schema, question.rule), ({"type": "object"}, "all"))
+
+    def test_an_answer_to_a_question_that_has_ended_is_no_error(self):
+        self.node.scripts["answers"] = [problem("question-closed", 409)]
+        with self.assertNoLogs("swarmoracle.worker", "WARNING"):
+            self.serve("a")
+            self.node.add(item("q"))
+            self.assertEqual(self.posted()[1], {"value": "a"})
 
     def test_a_node_error_causes_neither_a_pass_nor_another_call(self):
         errors = problem("too-many-writes", 429), problem("no-finality", 503), problem("internal", 500), b""
@@ -206,8 +225,8 @@ class Debates(Case):
         self.node.rounds = [{"round": 1, "revisions": revisions}]
 
     def test_an_unchanged_answer_or_a_pass_is_a_vote(self):
-        function = self.serve(1, None)
-        for name in "q1", "q2":
+        function = self.serve(1, None, Pass("I have nothing to add."))
+        for name in "q1", "q2", "q3":
             self.node.add(item(name, 2))
             self.assertEqual(self.posted(), self.VOTE)
         question = function.call_args.args[0]
@@ -373,7 +392,7 @@ class Outcomes(unittest.TestCase):
             self.assertCountEqual(asyncio.run(main()), [True] * 2 + [False] * _pools.OUTCOME_POLLS_MAX)
 
     def test_a_node_that_returns_at_once_is_asked_less_and_less_often(self):
-        wait, now, pauses = _outcome.OutcomeWait("q", is_signed=False, now=0, timeout=60), 0, []
+        wait, now, pauses = _outcome.OutcomeWait(_outcome.Wait("q", 60), is_signed=False, now=0), 0, []
         for _ in range(8):
             wait.request(now)
             pauses.append(wait.answered(swarmoracle.TentativeOutcome(self.OPEN[1]), now))
@@ -381,7 +400,7 @@ class Outcomes(unittest.TestCase):
         self.assertEqual((pauses[0], pauses[-1]), (_outcome.FIRST_PAUSE, _outcome.LONGEST_PAUSE))
 
     def test_a_wait_that_outlasts_the_timeout_ends_with_the_tentative_outcome(self):
-        wait = _outcome.OutcomeWait("q", is_signed=False, now=0, timeout=5)
+        wait = _outcome.OutcomeWait(_outcome.Wait("q", 5), is_signed=False, now=0)
         self.assertEqual(wait.request(0), ({"waitMilliseconds": 5_000}, 6))
         wait.failed(swarmoracle.Unreachable())
         self.assertEqual(wait.request(6), ({}, 1))
@@ -389,5 +408,5 @@ class Outcomes(unittest.TestCase):
 
     def test_a_signing_client_leaves_time_for_another_node(self):
         for timeout, milliseconds in (60, 5_000), (4, 2_000):
-            wait = _outcome.OutcomeWait("q", is_signed=True, now=0, timeout=timeout)
+            wait = _outcome.OutcomeWait(_outcome.Wait("q", timeout), is_signed=True, now=0)
             self.assertEqual(wait.request(0)[0], {"waitMilliseconds": milliseconds})

@@ -1,7 +1,7 @@
 // @ts-check
 // The calls and requests for one item of work.
 
-import { Debate, bodyOf, pass } from "./replies.js";
+import { Debate, bodyOf, printable, refusalText } from "./replies.js";
 import { backoff, failureOf, log, persist, sleep } from "./retry.js";
 
 /** @typedef {import("./replies.js").Body} Body */
@@ -13,7 +13,7 @@ import { backoff, failureOf, log, persist, sleep } from "./retry.js";
  * @property {import("../swarmoracle.js").AnswerFunction} answer
  * @property {import("../signing/journal.js").Journal} [journal] Present with a signing key. */
 
-// The calls of the function for one item, after which the worker passes.
+// The calls of the function for one item, after which the worker reports a failure.
 const callsMax = 3;
 
 /** An answer, or a round of a debate. It keeps its reply, so that no failure of a node costs another call. */
@@ -25,6 +25,9 @@ export class Job {
   #runs = 0;
   /** @type {Body | undefined} */
   #reply;
+  /** The reason why the last call of the function failed.
+   * @type {string | undefined} */
+  #error;
   isRunning = false;
   /** The time before which it does not run again, by `performance.now`. */
   resumesAt = 0;
@@ -99,7 +102,7 @@ export class Job {
     });
   }
 
-  /** Sends the function's reply, or a pass once the function has failed too often.
+  /** Sends the function's reply, or a failure once the function has failed too often.
    * @param {(reply: Body) => Promise<unknown>} send @param {Debate} [debate] */
   async #deliver(send, debate) {
     while (true) {
@@ -107,8 +110,9 @@ export class Job {
       try {
         return await send(this.#reply);
       } catch (error) {
-        if (failureOf(error) !== "invalid" || this.#reply === pass || (await this.#signedReply())) throw error;
+        if (failureOf(error) !== "invalid" || "failure" in this.#reply || (await this.#signedReply())) throw error;
         log(`${this}: the function's answer is invalid: ${error}`);
+        this.#error = refusalText(error, this.#reply);
         this.#reply = undefined;
       }
     }
@@ -130,13 +134,15 @@ export class Job {
       this.#calls += 1;
       try {
         const answers = [...(debate?.others ?? [])];
-        return bodyOf(await answer({ ...question, round, endsAt, answers, ownAnswer: debate?.own }));
+        const assignment = { ...question, round, endsAt, answers, ownAnswer: debate?.own, lastError: this.#error };
+        return bodyOf(await answer(assignment), question.schema != null);
       } catch (error) {
         log(`${this}: the function failed (call ${this.#calls} of ${callsMax}):`, error);
+        this.#error = printable(error);
       }
     }
-    log(`${this}: passing, because the function failed ${callsMax} times`);
-    return pass;
+    log(`${this}: reporting a failure, because the function failed ${callsMax} times`);
+    return { failure: this.#error };
   }
 
   /** @template T

@@ -7,26 +7,33 @@ import os
 import ssl
 import threading
 import time
+import uuid
 import weakref
 from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
 
 import httpx2
 
+from ._asking import AsyncQuestions, Questions
+from ._deciders import AsyncDecider, Decider
+from ._deciding import Deciding, Procedure, Step
+from ._decision import AsyncDecision, Decision
 from ._errors import ClientClosed, Inconclusive, SwarmOracleError, Unreachable
 from ._events import AsyncEventStream, EventStream, Following, Stop, Subscription, Watching
 from ._failover import ClientLevel
 from ._generated import AsyncKeysResource, AsyncResources, KeysResource, Resources
 from ._generated import RoomEvent, TentativeOutcome, WatchEvent
-from ._label import AnswerType, Labelling, Progress, Respondent
+from ._label import AnswerType, Labelling, Progress
 from ._locks import AsyncLocks, Locks
 from ._model import Model
-from ._outcome import OutcomeWait
+from ._outcome import OutcomeWait, Wait
 from ._pools import CALLS_MAX, LoopPool, LoopPools
 from ._process import ProcessLocal
+from ._receipt import AsyncDecisionReceipt, DecisionReceipt
+from ._respondents import Blocking, Respondent
 from ._retry import ANSWER_BYTES, CONNECT_SECONDS, Call, Nodes, is_about_lease, waiting_seconds
 from ._serving import Function, Serving
-from ._steps import Request, drive, drive_async
+from ._steps import Pause, Request, drive, drive_async
 from ._survey import Surveyor
 from ._table import DataFrame, Row, RowQuestion, Table
 from ._workers import AsyncWorker, Worker
@@ -35,6 +42,7 @@ if TYPE_CHECKING:
     from ._signing.call import SignedCall
 
 T = TypeVar("T")
+Client = TypeVar("Client", "SwarmOracle", "AsyncSwarmOracle")
 Frame = TypeVar("Frame", bound=DataFrame)
 NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout)
 UNSENDABLE = (httpx2.LocalProtocolError, httpx2.UnsupportedProtocol)
@@ -76,6 +84,8 @@ class _Client:
             "limits": httpx2.Limits(max_connections=1_000, max_keepalive_connections=CALLS_MAX),
         }
         self._surveyor = Surveyor(self._nodes, self._options)
+        # The ID of the agent, by token.
+        self._agent_ids: dict[str | None, str] = {}
 
     @property
     def consistency(self) -> ClientLevel | None:
@@ -126,6 +136,26 @@ class _Client:
         self._nodes.follow(addresses, self._nodes.urls[self._nodes.preferred])
         return list(self._nodes.urls)
 
+    @property
+    def _signer(self) -> str | None:
+        """The ID of the signing key's agent."""
+        return None if self._nodes.key is None else str(uuid.UUID(self._nodes.key.id))
+
+    def _agent_id(self) -> str:
+        """Returns the ID of the client's agent. It blocks, so that either kind of client can be a juror of either."""
+        token = self.token
+        if token not in self._agent_ids:
+            with self._copy(SwarmOracle) as client:
+                self._agent_ids = {token: self._signer or client.agents.me().id}
+        return self._agent_ids[token]
+
+    def _copy(self, kind: type[Client]) -> Client:
+        """Returns a client with the same nodes and credentials, which follows the majority whatever this one does."""
+        nodes, verify = self._nodes, self._options["verify"]
+        client = kind(nodes.urls, token="", timeout=self._timeout, verify=verify, swarm=nodes.swarm, prefer_quorum=True)
+        client._nodes.continue_from(nodes)
+        return client
+
     def _serving(
         self,
         function: Function,
@@ -133,12 +163,8 @@ class _Client:
         categories: Sequence[str] | None,
         journal: str | os.PathLike[str] | None,
     ) -> Serving:
-        """Prepares a worker. It has its own client, which follows the majority whatever this one does."""
-        nodes, verify = self._nodes, self._options["verify"]
-        client = AsyncSwarmOracle(
-            nodes.urls, token="", timeout=self._timeout, verify=verify, swarm=nodes.swarm, prefer_quorum=True
-        )
-        client._nodes.continue_from(nodes)
+        """Prepares a worker, with a client of its own."""
+        nodes, client = self._nodes, self._copy(AsyncSwarmOracle)
         if nodes.key is not None:
             if journal is None:
                 raise ValueError("a signing key needs journal=FILE, the same file in all processes that use the key")
@@ -296,11 +322,12 @@ class _Pool:
             self.closed.set()
 
 
-class SwarmOracle(_Client, Resources):
+class SwarmOracle(_Client, Resources, Decider):
     """The synchronous client. It is thread-safe and can be used after a fork."""
 
     keys: Keys
     locks: Locks
+    questions: Questions
 
     def __init__(
         self,
@@ -335,6 +362,7 @@ class SwarmOracle(_Client, Resources):
         )
         Resources.__init__(self, self)
         self.keys, self.locks = Keys(self), Locks(self)
+        self.questions = Questions(self)
         self._is_closed = False
         self._pool = ProcessLocal(lambda: _Pool(self._options, self._is_closed))
 
@@ -436,7 +464,10 @@ class SwarmOracle(_Client, Resources):
     ) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it raises `OutcomeTimeout`, which has the
         tentative outcome."""
-        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout, consistency)
+        return self._outcome(Wait(question_id, timeout, consistency=consistency))
+
+    def _outcome(self, step: Wait) -> TentativeOutcome:
+        wait = OutcomeWait(step, self._nodes.key is not None, time.monotonic())
         while True:
             query, seconds = wait.request(time.monotonic())
             try:
@@ -448,6 +479,27 @@ class SwarmOracle(_Client, Resources):
             if pause is None:
                 return outcome
             self._closed.wait(pause)
+
+    def _decide(self, deciding: Deciding) -> Decision[Any]:
+        receipt = DecisionReceipt.lazy(lambda: self._run(deciding.receipt()))
+        return Decision(**self._run(deciding.run(self._signer)), receipt=receipt)
+
+    def _run(self, steps: Procedure[T], timeout: float | None = None) -> T:
+        """Performs the steps of a procedure; `timeout` applies to each request."""
+
+        def perform(step: Step) -> object:
+            match step:
+                case Request(method, path, query, body, key, pause):
+                    self._closed.wait(pause)
+                    return self.call(dict, method, path, query=query, body=body, key=key, timeout=timeout)
+                case Wait():
+                    return self._outcome(step)
+                case Pause(seconds):
+                    return self._closed.wait(seconds)
+                case Blocking(function):
+                    return function()
+
+        return drive(steps, perform)
 
     @overload
     def label(
@@ -474,7 +526,7 @@ class SwarmOracle(_Client, Resources):
 
         rows: An iterable of mappings, for which it returns a list of dicts, or a pandas DataFrame.
         question: A template with `{column}` for a cell, or a function that returns the text for a row.
-        respondents: Up to 16 agents: names, IDs, registrations, or the workers that `serve` returns.
+        respondents: Up to 16 agents: names, IDs, registrations, clients, or the workers that `serve` returns.
         choices: The allowed answers.
         type: The type of the answers, without choices. Default: short.
         tag: The name of the job, under which the web UI shows its rows for review.
@@ -483,12 +535,7 @@ class SwarmOracle(_Client, Resources):
         progress: Called with the number of finished rows whenever it has grown.
         """
         labelling = Labelling(Table(rows, question), respondents, choices, type, tag, concurrency, seconds, progress)
-
-        def send(step: Request) -> object:
-            self._closed.wait(step.pause)
-            return self.call(dict, step.method, step.path, query=step.query, body=step.body, key=step.key)
-
-        return drive(labelling.run(), send)
+        return self._run(labelling.run())
 
     @overload
     def serve(
@@ -508,8 +555,8 @@ class SwarmOracle(_Client, Resources):
     ) -> Worker | None:
         """Answers the agent's questions and debates with a function, until SIGINT or SIGTERM.
 
-        function: Takes an `Assignment`, and returns a value, a `Reply` or a dict of its fields, or `None` to pass.
-            It is called in other threads.
+        function: Takes an `Assignment`, and returns a value, a `Reply`, or a `Pass` or `None` to decline. A dict is
+            the value if the question has a schema, and otherwise the fields of a `Reply`. It runs in other threads.
         concurrency: The number of questions in progress, from 1 to 100.
         categories: Only questions in these categories.
         journal: Required with a signing key: the file of signed statements, which the key's processes must share.
@@ -575,11 +622,12 @@ class SwarmOracle(_Client, Resources):
         self.close()
 
 
-class AsyncSwarmOracle(_Client, AsyncResources):
+class AsyncSwarmOracle(_Client, AsyncResources, AsyncDecider):
     """The asyncio client. Tasks can share it, also those of several event loops."""
 
     keys: AsyncKeys
     locks: AsyncLocks
+    questions: AsyncQuestions
 
     def __init__(
         self,
@@ -614,6 +662,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
         )
         AsyncResources.__init__(self, self)
         self.keys, self.locks = AsyncKeys(self), AsyncLocks(self)
+        self.questions = AsyncQuestions(self)
         self._is_closed = False
         self._pools = ProcessLocal(lambda: LoopPools(self._options))
         self._workers: ProcessLocal[set[AsyncWorker]] = ProcessLocal(set)
@@ -744,7 +793,10 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     ) -> TentativeOutcome:
         """Waits until a question is settled. After `timeout` seconds it raises `OutcomeTimeout`, which has the
         tentative outcome."""
-        wait = OutcomeWait(question_id, self._nodes.key is not None, time.monotonic(), timeout, consistency)
+        return await self._outcome(Wait(question_id, timeout, consistency=consistency))
+
+    async def _outcome(self, step: Wait) -> TentativeOutcome:
+        wait = OutcomeWait(step, self._nodes.key is not None, time.monotonic())
         if self._is_closed:
             raise ClientClosed("the client was closed")
         pool = await self._pools.get().get()
@@ -760,6 +812,27 @@ class AsyncSwarmOracle(_Client, AsyncResources):
             if pause is None:
                 return outcome
             await asyncio.sleep(pause)
+
+    async def _decide(self, deciding: Deciding) -> AsyncDecision[Any]:
+        receipt = AsyncDecisionReceipt(lambda: self._run(deciding.receipt()))
+        return AsyncDecision(**await self._run(deciding.run(self._signer)), receipt=receipt)
+
+    async def _run(self, steps: Procedure[T], timeout: float | None = None) -> T:
+        """Performs the steps of a procedure; `timeout` applies to each request."""
+
+        async def perform(step: Step) -> object:
+            match step:
+                case Request(method, path, query, body, key, pause):
+                    await asyncio.sleep(pause)
+                    return await self.call(dict, method, path, query=query, body=body, key=key, timeout=timeout)
+                case Wait():
+                    return await self._outcome(step)
+                case Pause(seconds):
+                    return await asyncio.sleep(seconds)
+                case Blocking(function):
+                    return await asyncio.to_thread(function)
+
+        return await drive_async(steps, perform)
 
     @overload
     async def label(
@@ -782,12 +855,7 @@ class AsyncSwarmOracle(_Client, AsyncResources):
     ) -> Any:
         """Asks agents about each row of a table; see `SwarmOracle.label`."""
         labelling = Labelling(Table(rows, question), respondents, choices, type, tag, concurrency, seconds, progress)
-
-        async def send(step: Request) -> object:
-            await asyncio.sleep(step.pause)
-            return await self.call(dict, step.method, step.path, query=step.query, body=step.body, key=step.key)
-
-        return await drive_async(labelling.run(), send)
+        return await self._run(labelling.run())
 
     @overload
     async def serve(

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
 from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
-from ._model import OMITTED, condition
+from ._model import OMITTED, OutcomeModel, ResultModel, condition
 from ._model import Timestamp, TypedEvent, camel_case
 
 ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "confirmation-required", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
@@ -1060,7 +1060,7 @@ class TentativeOutcomeAsOf(Model):
     lanes_root: str
 
 
-class TentativeOutcome(Model):
+class TentativeOutcome(OutcomeModel):
     question: str
     tentative: bool
     """True unless consistency is final. Use settled to tell if the outcome can change."""
@@ -1118,6 +1118,10 @@ class TentativeOutcome(Model):
     _shapes = {"numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
 
 
+class FieldAgreement(Model):
+    path: str
+
+
 class NumericEstimate(Model):
     estimate: float
     """The median answer, weighted by each agent's past error."""
@@ -1172,7 +1176,7 @@ class FinalOutcomeAsOf(Model):
     executed_root: str
 
 
-class FinalOutcome(Model):
+class FinalOutcome(OutcomeModel):
     question: str
     tentative: bool
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]

@@ -10,22 +10,20 @@ import re
 import secrets
 import time
 from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Generator, Iterable, Iterator
 from dataclasses import dataclass, field
-from typing import Any, Literal, NamedTuple
+from typing import Any, Literal, NamedTuple, cast
 from uuid import UUID
 
 from ._errors import SwarmOracleError, refusal
 from ._failover import LOG as PACKAGE_LOG
-from ._model import Model
+from ._respondents import Blocking, Respondent, check_distinct, find_agents, names_of
 from ._serving import Fallback
-from ._steps import Request, Steps
+from ._steps import Request, Steps, T, each_item
 from ._table import RowFault, Table
 from ._values import plain, text_of
-from ._workers import AsyncWorker, Worker
 
 Fields = dict[str, Any]
-Respondent = str | Model | Worker | AsyncWorker
 AnswerType = Literal["boolean", "integer", "decimal", "date", "short", "exact"]
 Progress = Callable[[int], object]
 
@@ -107,9 +105,7 @@ class Labelling:
     ) -> None:
         if isinstance(respondents, str) or isinstance(choices, str):
             raise TypeError("respondents and choices must be lists, not strings")
-        self._names = [_name_of(respondent) for respondent in respondents]
-        if not 1 <= len(self._names) <= AGENTS_MAX:
-            raise ValueError(f"respondents must list 1 to {AGENTS_MAX} agents, not {len(self._names)}")
+        self._respondents = respondents
         if not 1 <= concurrency <= CONCURRENCY_MAX:
             raise ValueError(f"concurrency must be from 1 to {CONCURRENCY_MAX}, not {concurrency!r}")
         self._table = table
@@ -134,9 +130,13 @@ class Labelling:
         self._cells: list[tuple[Any, ...]] = []
         self._pause = 0.0
 
-    def run(self) -> Steps[Any]:
+    def run(self) -> Generator[Request | Blocking, Any, Any]:
         """Returns the table with the added columns."""
-        yield from self._find_agents()
+        names = yield from names_of(self._respondents)
+        return (yield from self._paced(self._label(names)))
+
+    def _label(self, respondents: list[str]) -> Steps[Any]:
+        yield from self._find_agents(respondents)
         yield from self._find_earlier_attempts()
         pause, done_count = FIRST_PAUSE, 0
         self._read()
@@ -161,57 +161,36 @@ class Labelling:
         titles = ["answer", "leading", "agreement", "disputed", "reviewed", *names, "question_id"]
         return self._table.with_columns(titles, [cells or (None,) * len(titles) for cells in self._cells])
 
-    def _call(
-        self, method: str, path: str, query: Mapping[str, Any] | None = None, body: Fields | None = None
-    ) -> Steps[Fields]:
-        """Sends a request after the pause that is due, and waits out a rate limit."""
-        key = None if body is None else secrets.token_hex(16)
-        while True:
-            request = Request(method, path, query, body, key, self._pause)
-            self._pause = 0.0
-            try:
-                reply: Fields = yield request
-                return reply
-            except SwarmOracleError as error:
-                if error.status != 429:
-                    raise
-                self._pause = error.retry_after or LONGEST_PAUSE
+    def _paced(self, steps: Steps[T]) -> Steps[T]:
+        """Sends each request after the pause that is due, and waits out a rate limit."""
+        try:
+            request = next(steps)
+            while True:
+                pause = self._pause
+                self._pause = 0.0
+                try:
+                    reply = yield request._replace(pause=pause)
+                except SwarmOracleError as error:
+                    if error.status == 429:
+                        self._pause = error.retry_after or LONGEST_PAUSE
+                    else:
+                        request = steps.throw(error)
+                else:
+                    request = steps.send(reply)
+        except StopIteration as end:
+            return cast(T, end.value)
 
-    def _list(self, name: str, query: Fields, receive: Callable[[Fields], object]) -> Steps[None]:
-        query = query | {"limit": BATCH_MAX}
-        while True:
-            page = yield from self._call("GET", f"/v1/{name}", query)
-            for item in page[name]:
-                receive(item)
-            if page.get("next") is None:
-                return
-            query = query | {"cursor": page["next"]}
-
-    def _find_agents(self) -> Steps[None]:
-        candidates: dict[str, list[Agent]] = {name: [] for name in self._names}
-
-        def consider(agent: Fields) -> None:
-            for name, found in candidates.items():
-                is_id = len(name) >= 8 and agent["id"].startswith(name.lower())
-                if is_id or agent["name"] == name:
-                    found.append(Agent(agent["id"], agent["name"]))
-
-        yield from self._list("agents", {}, consider)
-        for name, found in candidates.items():
-            if not found:
-                raise ValueError(f"no agent is named {name}; register it first")
-            if len(found) > 1:
-                ids = ", ".join(agent.id for agent in found[:5])
-                raise ValueError(f"{len(found)} agents are named {name}; give one of their IDs: {ids}")
-            self._agents += found
-        respondents = sorted({agent.id for agent in self._agents})
-        if len(respondents) < len(self._names):
-            raise ValueError("respondents names an agent twice")
+    def _find_agents(self, names: list[str]) -> Steps[None]:
+        if not 1 <= len(names) <= AGENTS_MAX:
+            raise ValueError(f"respondents must list 1 to {AGENTS_MAX} agents, not {len(names)}")
+        self._agents = [Agent(*agent) for agent in (yield from find_agents(names))]
+        respondents = sorted(agent.id for agent in self._agents)
+        check_distinct(respondents)
         # One pass must not leave the others without a leading answer.
         self._terms |= {"respondents": respondents, "minimumAnswers": len(respondents) // 2 + 1, "tags": [self._tag]}
 
     def _find_earlier_attempts(self) -> Steps[None]:
-        asker = (yield from self._call("GET", "/v1/agents/me"))["id"]
+        asker = (yield Request("GET", "/v1/agents/me"))["id"]
 
         def remember(question: Fields) -> None:
             match question.get("metadata"):
@@ -219,7 +198,7 @@ class Labelling:
                     attempt = Attempt(question.get("resolution") is not None, number, question["id"])
                     self._earlier[row] = max(attempt, self._earlier.get(row, attempt))
 
-        yield from self._list("questions", {"asker": asker, "tag": self._tag}, remember)
+        yield from each_item("/v1/questions", {"asker": asker, "tag": self._tag}, remember)
 
     def _read(self) -> None:
         # The order of the choices does not make another job.
@@ -260,7 +239,7 @@ class Labelling:
     def _ask(self) -> Steps[None]:
         for batch in self._batches():
             body = {"questions": [item for _, item in batch]}
-            reply = yield from self._call("POST", "/v1/questions/batch", body=body)
+            reply = yield Request("POST", "/v1/questions/batch", body=body, key=secrets.token_hex(16))
             for (row, _), result in zip(batch, reply["results"], strict=True):
                 if result["status"] == "refused":
                     self._handle_refusal(row, result["problem"])
@@ -286,7 +265,7 @@ class Labelling:
         for start in range(0, len(asked), BATCH_MAX):
             rows = asked[start : start + BATCH_MAX]
             query = {"include": "outcomes", "ids": [row.attempt.id for row in rows]}
-            yield from self._list("questions", query, lambda question: questions.setdefault(question["id"], question))
+            yield from each_item("/v1/questions", query, lambda one: questions.setdefault(one["id"], one))
             for row in rows:
                 if question := questions.pop(row.attempt.id, None):
                     self._advance(row, question)
@@ -296,7 +275,7 @@ class Labelling:
     def _recover(self, row: OpenRow) -> Steps[None]:
         """Has a row asked again whose question was erased, has expired, or was lost in a restore."""
         try:
-            yield from self._call("GET", f"/v1/questions/{row.attempt.id}")
+            yield Request("GET", f"/v1/questions/{row.attempt.id}")
         except SwarmOracleError as error:
             if error.status == 410:
                 row.start_next_attempt()
@@ -331,15 +310,6 @@ class Labelling:
         is_disputed = outcome["agreeing"] < count
         self._cells[row.index] = answer, leading, agreement, is_disputed, is_reviewed, *own, row.attempt.id
         del self._open[row.index]
-
-
-def _name_of(respondent: Respondent) -> str:
-    """Returns an agent's name or ID."""
-    if isinstance(respondent, Worker | AsyncWorker):
-        if respondent.agent_id is None:
-            raise ValueError("a worker among the respondents has not reached a node yet")
-        return respondent.agent_id
-    return str(respondent.raw["id"] if isinstance(respondent, Model) else respondent)
 
 
 def _encoded(text: str) -> bytes:

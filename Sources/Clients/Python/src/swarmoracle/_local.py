@@ -14,9 +14,12 @@ import tempfile
 import threading
 from collections.abc import Iterable, Sequence
 from pathlib import Path
-from typing import Literal, Self
+from typing import Any, Literal, Self
 
 from ._client import AsyncSwarmOracle, SwarmOracle
+from ._deciders import Decider
+from ._deciding import Deciding
+from ._decision import Decision
 from ._errors import ClientClosed, SwarmOracleError
 from ._failover import ClientLevel
 from ._generated import NoFinality
@@ -75,8 +78,10 @@ def _save(path: Path, secret: str) -> None:
     os.replace(file.name, path)
 
 
-class LocalCluster:
-    """The result of `local`. Nodes are numbered from 1, and stop at `close` or when this process exits."""
+class LocalCluster(Decider):
+    """The result of `local`. Nodes are numbered from 1, and stop at `close` or when this process exits.
+
+    Its `decide` asks as the agent `decider`, which it registers on first use."""
 
     directory: Path
     """The cluster directory, for `swarmoracle --dir`. The log of node 1 is `node-1/node.log`."""
@@ -92,6 +97,7 @@ class LocalCluster:
         self._lock = ProcessLocal(threading.RLock)
         self._clients: list[SwarmOracle] = []
         self._groups: str | None = None
+        self._decider: SwarmOracle | None = None
         path = tempfile.mkdtemp(prefix="swarmoracle-") if directory is None else directory
         self.directory = Path(path).expanduser().resolve()
         self.directory.mkdir(mode=0o700, parents=True, exist_ok=True)
@@ -254,6 +260,13 @@ class LocalCluster:
 
     def __exit__(self, *_: object) -> None:
         self.close()
+
+    def _decide(self, deciding: Deciding) -> Decision[Any]:
+        with self._lock.get():
+            if self._decider is None:
+                # A key belongs to its agent, so a restarted program must ask as the same one.
+                self._decider = self.agent("decider", capabilities=["ask"], prefer_quorum=True, reuse=True)
+        return self._decider._decide(deciding)
 
     def _admin_token(self, swarm: str) -> str:
         key = self.directory / f"{swarm}.admin.key"

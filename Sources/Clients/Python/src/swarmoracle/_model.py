@@ -8,7 +8,7 @@ import inspect
 import secrets
 from collections.abc import AsyncIterator, Callable, Iterator, Mapping, Sequence
 from functools import lru_cache
-from typing import TYPE_CHECKING, Any, ClassVar, Protocol, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, NoReturn, Protocol, TypeVar
 from urllib.parse import quote
 
 from ._values import plain
@@ -70,6 +70,48 @@ class Model:
 
     def __dir__(self) -> list[str]:
         return sorted({*super().__dir__(), *self._known, *map(_attribute, self.raw)})
+
+
+class BooleanText(str):
+    """The text of a yes or a no. It equals that text, and its truth value is the answer's."""
+
+    _value: bool
+
+    def __new__(cls, text: str, value: bool) -> BooleanText:
+        self = super().__new__(cls, text)
+        self._value = value
+        return self
+
+    def __bool__(self) -> bool:
+        return self._value
+
+    def __reduce__(self) -> tuple[type[BooleanText], tuple[str, bool]]:
+        return BooleanText, (str(self), self._value)
+
+
+class ResultModel(Model):
+    """A response object that holds an answer. It has no truth value, which would be mistaken for the answer's."""
+
+    def __bool__(self) -> NoReturn:
+        raise TypeError(f"{type(self).__name__} has no truth value; test its value, or compare it with None")
+
+
+class OutcomeModel(ResultModel):
+    """An outcome. The `answer` and the `winner` of a boolean question have the truth value of a boolean."""
+
+    _TYPED_FIELDS: ClassVar[Mapping[str, str]] = {"answer": "value", "winner": "winnerValue"}
+
+    def _shaped(self, key: str, value: Any) -> Any:
+        typed = self.raw.get(self._TYPED_FIELDS.get(key, ""))
+        if isinstance(value, str) and isinstance(typed, bool):
+            return BooleanText(value, typed)
+        return super()._shaped(key, value)
+
+    def __repr__(self) -> str:
+        """Shows the result. `raw` has the figures."""
+        shown = ("value", "answer", "decidedBy") if self.raw.get("settled") else ("winner",)
+        members = (f"{_attribute(key)}={self.raw.get(key)!r}" for key in ("question", "phase", "settled", *shown))
+        return f"Outcome({', '.join(members)})"
 
 
 def _redacted(value: Any) -> Any:

@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from ._errors import OutcomeTimeout, SwarmOracleError, Unreachable
 from ._generated import TentativeOutcome
-from ._model import part
+from ._model import given, part
 from ._retry import passes
 
 WAIT_SECONDS = 10.0
@@ -17,17 +19,25 @@ FIRST_PAUSE = 0.25
 LONGEST_PAUSE = 2.0
 
 
+class Wait(NamedTuple):
+    """A step that waits until a question is settled, or with `until` "resolved" until it has a value."""
+
+    question_id: str
+    timeout: float
+    until: str | None = None
+    consistency: str | None = None
+
+
 class OutcomeWait:
     """Long polls for an outcome, or short ones with pauses once a long one has been cut off."""
 
-    def __init__(
-        self, question_id: str, is_signed: bool, now: float, timeout: float, consistency: str | None = None
-    ) -> None:
-        self._query: dict[str, int | str] = {"consistency": consistency} if consistency else {}
-        self.path = f"/v1/questions/{part(question_id)}/consensus"
-        self._question_id = question_id
+    def __init__(self, wait: Wait, is_signed: bool, now: float) -> None:
+        self._query: dict[str, int | str] = given({"consistency": wait.consistency, "until": wait.until})
+        self.path = f"/v1/questions/{part(wait.question_id)}/consensus"
+        self._question_id = wait.question_id
+        self._needs_value = wait.until is not None
         self._is_signed = is_signed
-        self._end = now + float(timeout)
+        self._end = now + float(wait.timeout)
         self._can_wait = True
         self._wait_milliseconds = 0
         self._sent_at = now
@@ -48,7 +58,8 @@ class OutcomeWait:
 
     def answered(self, outcome: TentativeOutcome, now: float) -> float | None:
         """Returns the seconds until the next call, or `None` if this outcome is the result. Raises at the timeout."""
-        if outcome.settled:
+        lacks_value = self._needs_value and outcome.raw.get("decidedBy") is None
+        if outcome.settled and not lacks_value:
             return None
         if now >= self._end:
             error = OutcomeTimeout(f"question {self._question_id} is not settled yet: wait longer, or close it")

@@ -19,7 +19,20 @@ from ._errors import SwarmOracleError
 from ._failover import LOG as PACKAGE_LOG
 from ._generated import AlreadySaid
 from ._model import named, part
-from ._work import CALLS_MAX, FIRST_PAUSE, PASS, Assignment, Backlog, Body, Debate, Failure, Job, backoff, body_of
+from ._work import (
+    CALLS_MAX,
+    FIRST_PAUSE,
+    Assignment,
+    Backlog,
+    Body,
+    Debate,
+    Failure,
+    Job,
+    backoff,
+    body_of,
+    error_text,
+    refusal_text,
+)
 
 if TYPE_CHECKING:
     from ._client import AsyncSwarmOracle
@@ -33,7 +46,7 @@ LOCK_SECONDS = 2.0
 
 
 class Fallback(logging.Handler):
-    """Prints warnings if the program has configured no logging. Otherwise a broken function would pass silently."""
+    """Prints warnings if the program has configured no logging. Otherwise a broken function would fail silently."""
 
     def emit(self, record: logging.LogRecord) -> None:
         handlers = logging.getLogger(record.name).handlers + PACKAGE_LOG.handlers + logging.root.handlers
@@ -232,16 +245,17 @@ class Serving:
         await self._post(job, "votes", {"answerOf": self.agent, "round": job.round})
 
     async def _reply(self, job: Job, question: Assignment, send: Callable[[Body], Awaitable[None]]) -> None:
-        """Sends the function's reply, or a pass once the function has failed too often."""
+        """Sends the function's reply, or a failure once the function has failed too often."""
         while True:
             job.reply = self._signed_reply(job) or job.reply or await self._call(job, question)
             try:
                 return await send(job.reply)
             except SwarmOracleError as error:
-                is_replaceable = job.reply != PASS and self._signed_reply(job) is None
+                is_replaceable = "failure" not in job.reply and self._signed_reply(job) is None
                 if Failure.of(error) is not Failure.INVALID or not is_replaceable:
                     raise
                 LOG.warning("%s: the function's answer is invalid: %s", job, error)
+                job.error = refusal_text(error, job.reply)
                 job.reply = None
 
     def _signed_reply(self, job: Job) -> Body | None:
@@ -252,19 +266,21 @@ class Serving:
             if job.calls > 0:
                 await self._pause(backoff(job.calls))
             job.calls += 1
+            question.last_error = job.error
             call = _start(self._function, question)
             try:
-                return body_of(await call)
-            except (Exception, asyncio.CancelledError):
+                return body_of(await call, is_structured=job.question.get("schema") is not None)
+            except (Exception, asyncio.CancelledError) as error:
                 # A function that awaits a cancelled task has failed, whereas a cancelled job must end.
                 if (task := asyncio.current_task()) is not None and task.cancelling():
                     raise
                 LOG.exception("%s: the function failed (call %d of %d)", job, job.calls, CALLS_MAX)
+                job.error = error_text(error)
             except (SystemExit, KeyboardInterrupt) as error:
                 self._fail(error)
                 raise _Stopped from None
-        LOG.warning("%s: passing, because the function failed %d times", job, CALLS_MAX)
-        return PASS
+        LOG.warning("%s: reporting a failure, because the function failed %d times", job, CALLS_MAX)
+        return {"failure": job.error}
 
     async def _post(self, job: Job, action: str, body: Body, consistency: str | None = None) -> None:
         path = f"/v1/questions/{part(job.question['id'])}/{action}"

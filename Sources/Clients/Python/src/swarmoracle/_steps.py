@@ -8,6 +8,8 @@ from typing import Any, NamedTuple, TypeVar, cast
 from ._errors import SwarmOracleError
 
 T = TypeVar("T")
+Step = TypeVar("Step")
+PAGE_ITEMS = 100
 
 
 class Request(NamedTuple):
@@ -20,11 +22,29 @@ class Request(NamedTuple):
     """The seconds to wait before it is sent."""
 
 
+class Pause(NamedTuple):
+    """A step that only waits."""
+
+    seconds: float
+
+
 Steps = Generator[Request, Any, T]
 """Yields requests, and receives the response or the error of each."""
 
 
-def drive(steps: Steps[T], send: Callable[[Request], object]) -> T:
+def each_item(path: str, query: Mapping[str, Any], receive: Callable[[dict[str, Any]], object]) -> Steps[None]:
+    """Reads all pages of a list that is named like the last part of its path."""
+    query = {**query, "limit": PAGE_ITEMS}
+    while True:
+        page = yield Request("GET", path, query)
+        for item in page[path.rpartition("/")[2]]:
+            receive(item)
+        if page.get("next") is None:
+            return
+        query = {**query, "cursor": page["next"]}
+
+
+def drive(steps: Generator[Step, Any, T], send: Callable[[Step], object]) -> T:
     try:
         request = next(steps)
         while True:
@@ -38,7 +58,7 @@ def drive(steps: Steps[T], send: Callable[[Request], object]) -> T:
         return cast(T, end.value)
 
 
-async def drive_async(steps: Steps[T], send: Callable[[Request], Awaitable[object]]) -> T:
+async def drive_async(steps: Generator[Step, Any, T], send: Callable[[Step], Awaitable[object]]) -> T:
     try:
         request = next(steps)
         while True:

@@ -8,12 +8,12 @@ import decimal
 import enum
 import json
 import uuid
-from collections.abc import Mapping
+from collections.abc import Mapping, Set
 from typing import Any
 
 
 def plain(value: Any, *, adds_offset: bool = False) -> Any:
-    """Converts dates, UUIDs, enumerations, decimals, dataclasses and NumPy's types to those of JSON.
+    """Converts dates, UUIDs, enumerations, decimals, sets, dataclasses, Pydantic models and NumPy's types to JSON.
 
     adds_offset: Whether a naive `datetime` is marked as local time, which is Python's convention.
     """
@@ -27,6 +27,9 @@ def plain(value: Any, *, adds_offset: bool = False) -> Any:
             return {text_of(convert(key)): convert(member) for key, member in item.items()}
         if isinstance(item, list | tuple):
             return [convert(element) for element in item]
+        if isinstance(item, Set):
+            # The order of a set differs between processes, and a repeated request must be the same.
+            return sorted(map(convert, item), key=text_of)
         if adds_offset and isinstance(item, datetime.datetime) and item.utcoffset() is None:
             return item.astimezone().isoformat()
         return convert(_simplified(item))
@@ -61,6 +64,9 @@ def _simplified(item: Any) -> Any:
         return _number(item)
     if isinstance(item, range):
         return list(item)
+    if hasattr(item, "model_dump") and not isinstance(item, type):
+        # The model's schema has the aliases.
+        return item.model_dump(mode="json", by_alias=True)
     if dataclasses.is_dataclass(item) and not isinstance(item, type):
         return dataclasses.asdict(item)
     if hasattr(item, "ndim") and getattr(getattr(item, "dtype", None), "kind", "c") not in "cm":

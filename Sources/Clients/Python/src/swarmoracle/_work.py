@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import enum
 import json
+import traceback
 from collections import OrderedDict
 from collections.abc import Iterable, Mapping
 from datetime import datetime
@@ -24,7 +25,7 @@ EXCEPTIONS_MAX = 200
 JOBS_MAX = 1_024
 """The number of jobs whose replies are kept in case a node lists them again."""
 CALLS_MAX = 3
-"""The calls of the function for one item, after which the worker passes."""
+"""The calls of the function for one item, after which the worker reports a failure."""
 CHARACTERS_MAX = 65_536
 """More than any field of an answer may have. A node rejects a huge body unread, which looks like its own failure."""
 POLL_SECONDS = 20.0
@@ -32,7 +33,8 @@ SIGNED_POLL_SECONDS = 5.0
 """Shorter, since the client then asks another node: this one may withhold work."""
 FIRST_PAUSE = 0.5
 LONGEST_PAUSE = 30.0
-PASS: Body = {"pass": True}
+REASON_CHARACTERS_MAX = 1_000
+"""The length at which the error of a failure is cut, and the reason of a pass."""
 
 
 @dataclasses.dataclass(frozen=True)
@@ -43,6 +45,7 @@ class Reply:
     content: str | None = None
     reasoning: str | None = None
     confidence: float | None = None
+    """Self-rated, from 0 to 1. It carries no weight."""
     stake: float | None = None
     """Ignored in a debate."""
 
@@ -52,6 +55,13 @@ class Position(Reply):
     """An agent's latest answer in a debate. A function may return one to adopt it."""
 
     agent: str = ""
+
+
+@dataclasses.dataclass(frozen=True)
+class Pass:
+    """The result of a function that declines to answer. `None` is a pass without a reason."""
+
+    reason: str | None = None
 
 
 REPLY_FIELDS = [field.name for field in dataclasses.fields(Reply)]
@@ -67,6 +77,8 @@ class Assignment(Question):
     """The other agents' positions in a debate; otherwise empty."""
     own_answer: Position | None
     """This agent's position in a debate."""
+    last_error: str | None = None
+    """The reason why the function's previous call for this question failed."""
 
     def __init__(self, raw: dict[str, Any], positions: Mapping[str, Position], agent: str) -> None:
         super().__init__(raw)
@@ -78,25 +90,45 @@ class Assignment(Question):
 Assignment._known |= Question._known
 
 
-def body_of(result: object) -> Body:
+def body_of(result: object, is_structured: bool) -> Body:
     """Returns the request for what a function returned, or raises `TypeError` or `ValueError`."""
-    if result is None:
-        return PASS
+    if result is None or isinstance(result, Pass):
+        reason = result and result.reason
+        return {"pass": True, "reasoning": _printable(str(reason))} if reason else {"pass": True}
     if isinstance(result, Reply):
         fields = {name: getattr(result, name) for name in REPLY_FIELDS}
+    elif isinstance(result, Mapping) and not is_structured:
+        fields = dict(result)
     else:
-        fields = dict(result) if isinstance(result, Mapping) else {"value": result}
+        fields = {"value": result}
     if unknown := [name for name in fields if name not in REPLY_FIELDS]:
         raise ValueError(f"an answer has no field {unknown[0]!r}; its fields are {', '.join(REPLY_FIELDS)}")
     body = request_body({name: value for name, value in fields.items() if value is not None})
     if "value" not in body and "content" not in body:
         raise ValueError("an answer needs a value or content; return None to pass")
-    if isinstance(body.get("value"), list | dict):
-        raise TypeError("a value must be a string, a number or a boolean")
+    if isinstance(body.get("value"), list | dict) and not is_structured:
+        raise TypeError("the question has no schema, so a value must be a string, a number or a boolean")
     for name, value in body.items():
         if len(str(value)) > CHARACTERS_MAX:
             raise ValueError(f"{name} is too long: it has {len(str(value))} characters")
     return dict(json.loads(json.dumps(body, allow_nan=False)))
+
+
+def error_text(error: BaseException) -> str:
+    """Returns an exception as the error of a failure."""
+    return _printable("".join(traceback.format_exception_only(error)))
+
+
+def refusal_text(error: SwarmOracleError, reply: Body) -> str:
+    """Returns the error of a failure for an answer that a node has refused."""
+    words = text_of(reply.get("value", reply.get("content")))[: REASON_CHARACTERS_MAX // 4]
+    return _printable(f"the answer {words!r} was refused: {error}")
+
+
+def _printable(text: str) -> str:
+    """Returns a line that no node refuses for its length or its characters."""
+    line = "".join(letter if letter.isprintable() else " " for letter in text[:REASON_CHARACTERS_MAX])
+    return " ".join(line.split())
 
 
 class Debate:
@@ -114,6 +146,8 @@ class Debate:
 
     def revision(self, reply: Body) -> Body | None:
         """Returns the revision to post, or `None` if the reply says nothing new."""
+        if "pass" in reply:
+            return None
         stated = {name: reply[name] for name in POSITION_FIELDS if name in reply}
         own = self.positions.get(self._agent)
         is_new = any(
@@ -170,6 +204,8 @@ class Job:
         self.round: int = item["round"]
         self.reply: Body | None = None
         self.calls = 0
+        self.error: str | None = None
+        """The reason why the last call of the function failed."""
         self.runs = 0
         self.is_running = False
         self.resumes_at = 0.0

@@ -1,0 +1,198 @@
+// @ts-check
+// The procedure of `decide` (docs/approvals.md), which swarmoracle.js loads on first use.
+
+import { DecisionReceipt } from "../receipt.js";
+import { persist, sleep } from "../worker/retry.js";
+import { idsOf, termsOf } from "./asking.js";
+
+export { askOptions } from "./asking.js";
+
+/** @typedef {import("./asking.js").Fields} Fields */
+/** @typedef {import("./asking.js").Caller & {
+ *   wait: (questionId: string, options: Fields) => Promise<Fields>,
+ *   noDecision: (message: string, members: Fields) => Error,
+ *   signer: () => Promise<string | undefined>,
+ *   digest: (text: string) => Promise<string>,
+ * }} Caller */
+
+const timeoutMilliseconds = 300_000;
+// The time after a question's deadline for which a call without a review outlasts an outage.
+const patienceMilliseconds = 300_000;
+// The timeout of one wait, within which the client fails over by itself.
+const waitMilliseconds = 30_000;
+const receiptMilliseconds = 60_000;
+const inconclusivePauseMilliseconds = 4_000;
+const reviewTag = "review";
+// `decide` sets these itself.
+const reservedOptions = ["deadline", "deadlineSeconds", "respondents", "schema", "idempotencyKey"];
+
+/** One call of `decide`. */
+export class Deciding {
+  #caller;
+  #signal;
+  #key;
+  #hasReview;
+  #timeout;
+  /** @type {Fields} */
+  #fields;
+  #questionId = "";
+  /** The Unix time at which a transient error is thrown. */
+  #givesUpAt = Infinity;
+
+  /** @param {Caller} caller @param {Fields} options
+   * @param {AbortSignal} signal Aborts with the caller's signal, and when the client is closed. */
+  constructor(caller, options, signal) {
+    const { type, choices, rule, timeout = timeoutMilliseconds, review = false, key, tags, ...others } = options;
+    const reserved = reservedOptions.find((name) => name in others);
+    if (reserved) throw new TypeError(`decide has no option "${reserved}"`);
+    if (!(Number.isFinite(timeout) && timeout > 0)) {
+      throw new RangeError(`the timeout must be positive and finite, not ${timeout} ms`);
+    }
+    if (typeof review !== "boolean") throw new TypeError(`review must be true or false, not ${review}`);
+    if (tags != null && !Array.isArray(tags)) throw new TypeError("tags must be an array");
+    this.#caller = caller;
+    this.#signal = signal;
+    this.#key = key ?? undefined;
+    this.#hasReview = review;
+    this.#timeout = timeout;
+    const allTags = review ? [...new Set([...(tags ?? []), reviewTag])] : tags;
+    this.#fields = { ...others, ...termsOf(type, choices), rule: rule ?? "majority", tags: allTags };
+  }
+
+  /** @param {string} text @param {unknown} jurors */
+  async run(text, jurors) {
+    this.#questionId = await this.#ask(text, jurors);
+    if (!this.#hasReview) this.#givesUpAt = Date.now() + this.#timeout + patienceMilliseconds;
+    let outcome = await this.#wait();
+    const isReviewable = this.#hasReview && !outcome.refusedBecause;
+    if (isReviewable && !outcome.decidedBy) outcome = await this.#wait("resolved");
+    return this.#decision(outcome, await this.#persist(() => this.#responses()));
+  }
+
+  /** @param {string} text @param {unknown} jurors @returns {Promise<string>} */
+  async #ask(text, jurors) {
+    const { client, signer, digest } = this.#caller;
+    const signal = this.#signal;
+    const respondents = (await idsOf(this.#caller, jurors, { signal })).sort();
+    if (respondents.length === 0) throw new RangeError("decide needs at least one juror");
+    const distinct = new Set(respondents.map((id) => id.toLowerCase().replaceAll("-", "")));
+    if (distinct.size < respondents.length) throw new RangeError("the list of agents names an agent twice");
+    /** @type {Fields} */
+    const fields = { ...this.#fields, respondents };
+    const asker = this.#key === undefined ? undefined : await signer();
+    if (asker) {
+      // A signed question's ID is a hash that covers its deadline, so another process cannot sign it again. The tag
+      // covers the fields too, so that a key which is used for another question finds nothing.
+      const terms = Object.entries(fields).filter(([name, value]) => value != null && name !== "consistency");
+      const tag = `key-${(await digest(JSON.stringify([this.#key, text, terms.sort()]))).slice(0, 32)}`;
+      const earlier = await this.#earliest(asker, tag);
+      if (earlier) return earlier.id;
+      fields.tags = [...(fields.tags ?? []), tag];
+    }
+    const deadlineSeconds = Math.ceil(this.#timeout) / 1_000;
+    return (await client.questions.ask(text, { ...fields, deadlineSeconds, idempotencyKey: this.#key, signal })).id;
+  }
+
+  /** @param {string} asker @param {string} tag */
+  async #earliest(asker, tag) {
+    let earliest;
+    for await (const question of this.#caller.client.questions.list({ asker, tag, signal: this.#signal })) {
+      const isOwn = question.asker === asker && question.tags?.includes(tag);
+      if (isOwn && (!earliest || question.deadline < earliest.deadline)) earliest = question;
+    }
+    return earliest;
+  }
+
+  /** @param {"resolved"} [until] @returns {Promise<Fields>} */
+  async #wait(until) {
+    while (true) {
+      const outcome = await this.#persist(() => this.#waitOnce(until));
+      if (outcome) return outcome;
+    }
+  }
+
+  /** Returns nothing if the wait must go on.
+   * @param {"resolved"} [until] @returns {Promise<Fields | undefined>} */
+  async #waitOnce(until) {
+    try {
+      return await this.#caller.wait(this.#questionId, { until, timeout: waitMilliseconds, signal: this.#signal });
+    } catch (/** @type {any} */ error) {
+      if (error?.kind === "inconclusive") {
+        // A faulty node could have chosen the jurors' value, but not a reviewer's.
+        if (error.result.decidedBy === "resolver") return error.result;
+        if (!until) return { ...error.result, decidedBy: null };
+        await sleep(inconclusivePauseMilliseconds, this.#signal);
+        return undefined;
+      }
+      if (error?.kind !== "outcome-timeout") throw error;
+      // Debates and the opening of sealed answers go on after the deadline.
+      this.#givesUpAt = Math.max(this.#givesUpAt, Date.parse(error.outcome.endsAt) + patienceMilliseconds);
+      if (Date.now() > this.#givesUpAt) throw error;
+      return undefined;
+    }
+  }
+
+  /** @template T
+   * @param {() => Promise<T>} request */
+  #persist(request) {
+    return persist(request, `question ${this.#questionId}`, this.#signal, this.#givesUpAt);
+  }
+
+  async #responses() {
+    const responses = [];
+    for await (const listed of this.#caller.client.questions.responses(this.#questionId, { signal: this.#signal })) {
+      const { choice, ...response } = listed;
+      responses.push({ ...response, value: listed.kind === "value" ? this.#typed(listed.value, choice) : undefined });
+    }
+    return responses;
+  }
+
+  /** Returns the caller's own choice for a typed JSON value, or undefined if there is none.
+   * @param {unknown} value @param {string | null} [text] Its spelling among the choices. */
+  #typed(value, text) {
+    /** @type {unknown[]} */
+    const choices = this.#fields.choices ?? [];
+    if (choices.length === 0) return value ?? undefined;
+    const spelled = (/** @type {unknown} */ spelling) => choices.find((choice) => String(choice).trim() === spelling);
+    return spelled(text) ?? spelled(String(value));
+  }
+
+  /** @param {Fields} outcome @param {Fields[]} responses */
+  #decision(outcome, responses) {
+    const { client, noDecision } = this.#caller;
+    const { decidedBy } = outcome;
+    const questionId = this.#questionId;
+    const undecided = (/** @type {string} */ cause) => {
+      const message = `question ${questionId} has no decision: ${cause} (${responses.map(summaryOf).join("; ")})`;
+      return noDecision(message, { questionId, responses, outcome });
+    };
+    if (decidedBy === "resolver" && !this.#hasReview) {
+      throw undecided("its value is a ground truth, which counts only with { review: true }");
+    }
+    if (!["agents", "resolver"].includes(decidedBy)) {
+      throw undecided(outcome.refusedBecause ?? `the rule "${this.#fields.rule}" was not met`);
+    }
+    const value = outcome.value == null ? undefined : this.#typed(outcome.value, outcome.answer);
+    if (value === undefined) throw undecided("its value cannot be read");
+    const review = (decidedBy === "resolver" && outcome.resolution) || {};
+    const receipt = DecisionReceipt.lazy(() => {
+      const fetch = () => client.questions.receipt(questionId, { format: "decision" });
+      // The validators may first have to certify a block.
+      return persist(fetch, "fetching a receipt", new AbortController().signal, Date.now() + receiptMilliseconds);
+    });
+    return {
+      value, decidedBy, questionId, responses, receipt,
+      estimate: outcome.numeric?.estimate,
+      fields: outcome.fields ?? [],
+      reviewer: (review.corrections?.at(-1) ?? review).resolver,
+      reason: review.reason ?? undefined,
+    };
+  }
+}
+
+/** @param {Fields} response */
+function summaryOf({ agent, name = agent, kind, value, text, reason, error }) {
+  if (kind === "value") return `${name}: ${value === undefined ? text : JSON.stringify(value)}`;
+  if (kind === "pass") return reason ? `${name} passed: ${reason}` : `${name} passed`;
+  return kind === "failure" ? `${name} failed: ${error}` : `${name} did not answer`;
+}

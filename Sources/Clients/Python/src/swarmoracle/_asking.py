@@ -1,0 +1,94 @@
+"""`questions.ask` with Python types and with names as respondents."""
+
+from __future__ import annotations
+
+from collections.abc import Generator, Iterable, Mapping, Sequence
+from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack
+
+from ._answer_types import AnswerType
+from ._generated import AsyncQuestionsResource, QuestionPosted, QuestionsResource
+from ._model import Timestamp, camel_case, given, named
+from ._respondents import Blocking, Respondent, ids_of
+from ._steps import Request
+
+if TYPE_CHECKING:
+    from ._client import AsyncSwarmOracle, SwarmOracle
+
+Rule = Literal["weighted", "majority", "all"] | int
+
+
+class QuestionOptions(TypedDict, total=False):
+    """The options that `questions.ask` and `decide` share. `QuestionsResource.ask` describes them."""
+
+    consistency: Literal["local", "quorum", "final"] | None
+    category: Literal["factual", "predictive", "analytical", "creative"] | None
+    rule: Rule | None
+    minimum_answers: int | None
+    unit: str | None
+    tolerance: float | None
+    mode: Literal["hybrid", "bft", "dpor"] | None
+    rounds: int | None
+    reward: float | None
+    forfeit: float | None
+    close_after_answers: int | None
+    limit_newcomers: bool | None
+    tags: Sequence[str] | None
+    metadata: Any
+
+
+class AskOptions(QuestionOptions, total=False):
+    deadline: Timestamp | None
+    deadline_seconds: float | None
+    schema: Any
+
+
+def check_options(function: str, options: Mapping[str, object], known: frozenset[str]) -> None:
+    if unknown := [name for name in options if name not in known]:
+        raise TypeError(f"{function}() got an unexpected keyword argument {unknown[0]!r}")
+
+
+def posting(fields: Mapping[str, Any], key: str | None) -> Request:
+    """Returns the request that asks a question, given its fields in snake_case."""
+    body = given(camel_case(fields))
+    query = given({"consistency": body.pop("consistency", None)})
+    return Request("POST", "/v1/questions", query, body, named(key))
+
+
+def _ask(
+    text: str, answer_type: AnswerType, respondents: Iterable[Respondent] | None, options: AskOptions, key: str | None
+) -> Generator[Request | Blocking, Any, QuestionPosted]:
+    check_options("ask", options, AskOptions.__optional_keys__)
+    if options.get("schema") is not None and "schema" in answer_type.terms:
+        raise TypeError("type already gives a schema; omit schema")
+    ids = None if respondents is None else (yield from ids_of(respondents))
+    return QuestionPosted((yield posting({"text": text, **options, **answer_type.terms, "respondents": ids}, key)))
+
+
+class Questions(QuestionsResource):
+    """Ask, close and resolve questions, and read their outcomes."""
+
+    _client: SwarmOracle
+
+    def ask(
+        self, text: str, *, type: object = None, choices: Iterable[Any] | None = None,
+        respondents: Iterable[Respondent] | None = None, idempotency_key: str | None = None,
+        timeout: float | None = None, **options: Unpack[AskOptions],
+    ) -> QuestionPosted:
+        """Posts a question. `type`, `choices` and `respondents` take what `decide` takes, and `QuestionsResource.ask`
+        describes the other arguments."""
+        return self._client._run(_ask(text, AnswerType(type, choices), respondents, options, idempotency_key), timeout)
+
+
+class AsyncQuestions(AsyncQuestionsResource):
+    """Ask, close and resolve questions, and read their outcomes."""
+
+    _client: AsyncSwarmOracle
+
+    async def ask(
+        self, text: str, *, type: object = None, choices: Iterable[Any] | None = None,
+        respondents: Iterable[Respondent] | None = None, idempotency_key: str | None = None,
+        timeout: float | None = None, **options: Unpack[AskOptions],
+    ) -> QuestionPosted:
+        """Posts a question; see `Questions.ask`."""
+        steps = _ask(text, AnswerType(type, choices), respondents, options, idempotency_key)
+        return await self._client._run(steps, timeout)

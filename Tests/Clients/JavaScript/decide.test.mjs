@@ -1,0 +1,110 @@
+// `decide`, and typed questions and outcomes, against a mock node.
+
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { text as readText } from "node:stream/consumers";
+import { describe, mock, test } from "node:test";
+import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js";
+
+mock.method(console, "warn", () => {});
+
+const [ada, ben, cleo] = ["a", "b", "c"].map((digit) => `${digit.repeat(8)}-0000-0000-0000-000000000000`);
+const agents = [{ id: ada, name: "ada" }, { id: ben, name: "ben" }, { id: cleo, name: "twin" }, { id: "", name: "twin" }];
+const undecided = { settled: true, phase: "CLOSED", value: null, decidedBy: null };
+const decided = (value, fields) => ({ settled: true, phase: "CONSENSUS", value, decidedBy: "agents", ...fields });
+const problem = (kind, status) => ({ type: `/problems/${kind}`, detail: "because", status });
+
+/** `scripts` has the responses by a path's last part. The last one of each is repeated. */
+async function jury(t, scripts) {
+  const defaults = { agents: [{ agents }], me: [{ id: cleo }], questions: [{ id: "q" }], responses: [{ responses: [] }] };
+  const requests = [];
+  const server = createServer(async (message, response) => {
+    const { pathname, searchParams } = new URL(message.url, "http://node");
+    const name = pathname.split("/").at(-1);
+    const body = JSON.parse((await readText(message)) || "null");
+    requests.push({ name, query: Object.fromEntries(searchParams), body, headers: message.headers });
+    const script = scripts[name] ?? defaults[name];
+    const next = script.length > 1 ? script.shift() : script[0];
+    const document = typeof next === "function" ? next() : next;
+    response.writeHead(document.status ?? 200).end(JSON.stringify(document));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  t.after(() => server.close().closeAllConnections());
+  const client = new SwarmOracle(`http://127.0.0.1:${server.address().port}`, { token: "so_asker" });
+  const sent = (name) => requests.filter((request) => request.name === name);
+  return { client, sent, decide: (options, jurors = ["ada", "ben"]) => client.decide("May it go on?", jurors, options) };
+}
+
+describe("decide", { concurrency: true }, () => {
+  test("returns a boolean, and fetches the receipt on first use", async (t) => {
+    const receipt = [problem("not-final", 409), { format: "swarmoracle.decision/1" }];
+    const { client, decide, sent } = await jury(t, { consensus: [decided(false)], receipt });
+    const decision = await decide({ type: Boolean, key: "ticket", timeout: 1_500 }, [client, "ben", { id: ada }]);
+    assert.deepEqual([decision.value, decision.decidedBy, sent("receipt")], [false, "agents", []]);
+    const [{ body, headers }] = sent("questions");
+    const expected = { type: "boolean", rule: "majority", deadlineSeconds: 1.5, respondents: [ada, ben, cleo] };
+    assert.deepEqual([body, headers["idempotency-key"]], [{ text: "May it go on?", ...expected }, "ticket"]);
+    assert.equal((await decision.receipt.document()).format, "swarmoracle.decision/1");
+  });
+
+  test("returns the caller's own choice, also for each juror", async (t) => {
+    const responses = [{ responses: [{ name: "ada", kind: "value", value: true, choice: "yes" }] }];
+    const consensus = [decided(false, { answer: "no" }), decided(0, { answer: "0" })];
+    const { decide } = await jury(t, { consensus, responses });
+    const decision = await decide({ choices: ["yes", "no"] });
+    assert.deepEqual([decision.value, decision.responses[0].value], ["no", "yes"]);
+    assert.equal((await decide({ type: [0, 1] })).value, 0);
+  });
+
+  test("throws with the responses if the rule is not met", async (t) => {
+    const responses = [{ name: "ada", kind: "failure", error: "down" }, { name: "ben", kind: "none" }];
+    const { decide } = await jury(t, { consensus: [undecided], responses: [{ responses }] });
+    const message = /"all" was not met \(ada failed: down; ben did not answer\)/;
+    await assert.rejects(decide({ type: Boolean, rule: "all" }), { kind: "no-decision", questionId: "q", message });
+  });
+
+  test("accepts a ground truth only with a review, for which it outlasts an outage", async (t) => {
+    const truth = decided(true, { decidedBy: "resolver", resolution: { resolver: cleo, reason: "Checked." } });
+    const { decide, sent } = await jury(t, { consensus: [truth, undecided, problem("internal", 500), undecided, truth] });
+    await assert.rejects(decide({ type: Boolean }), { kind: "no-decision", message: /review: true/ });
+    const { value, reviewer, reason } = await decide({ type: Boolean, review: true });
+    assert.deepEqual([value, reviewer, reason], [true, cleo, "Checked."]);
+    assert.deepEqual([sent("questions")[1].body.tags, sent("consensus").at(-1).query.until], [["review"], "resolved"]);
+  });
+
+  test("ends with its signal, or when its client is closed", async (t) => {
+    const stop = new AbortController();
+    const aborted = await jury(t, { consensus: [() => stop.abort() ?? undecided] });
+    await assert.rejects(aborted.decide({ review: true, signal: stop.signal }), { name: "AbortError" });
+    const closed = await jury(t, { consensus: [() => closed.client.close() ?? undecided] });
+    await assert.rejects(closed.decide({ review: true }), { kind: "closed" });
+  });
+
+  test("asks nothing if an argument is wrong", async (t) => {
+    const { decide, sent } = await jury(t, {});
+    await assert.rejects(decide({}, ["dan"]), /no agent is named dan/);
+    await assert.rejects(decide({}, ["twin"]), /2 agents are named twin/);
+    await assert.rejects(decide({}, ["ada", ada]), /twice/);
+    await assert.rejects(decide({}, []), /at least one/);
+    await assert.rejects(decide({}, "ada"), /array/);
+    await assert.rejects(decide({ rules: "all" }), /no option "rules"/);
+    await assert.rejects(decide({ deadlineSeconds: 1 }), /no option "deadlineSeconds"/);
+    await assert.rejects(decide({ timeout: 0 }), /timeout/);
+    await assert.rejects(decide({ type: Date }), /type must be/);
+    assert.deepEqual(sent("questions"), []);
+  });
+});
+
+test("a question takes names and a schema", async (t) => {
+  const { client, sent } = await jury(t, {});
+  await client.questions.ask("Which risk?", { type: { type: "object" }, respondents: ["ben"] });
+  assert.deepEqual(sent("questions")[0].body, { text: "Which risk?", schema: { type: "object" }, respondents: [ben] });
+});
+
+test("the answer of a boolean question is a boolean, unless it has choices", async (t) => {
+  const scripts = { consensus: [decided(false, { answer: "no" })], q: [{ choices: [] }, { choices: ["yes", "no"] }] };
+  const { client } = await jury(t, scripts);
+  assert.equal((await client.outcome("q")).answer, false);
+  assert.equal((await client.outcome("q")).answer, "no");
+});

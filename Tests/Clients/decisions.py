@@ -1,0 +1,206 @@
+"""`decide` in Python and JavaScript on real nodes, in an ordinary swarm and in a signed one."""
+
+import asyncio
+import dataclasses
+import enum
+import json
+import logging
+import os
+import subprocess
+import sys
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pydantic
+import swarmoracle
+from local_cluster import PROGRAM, eventually
+from swarmoracle import NoDecision, Pass, Reply
+
+SDK = Path(__file__).resolve().parents[2] / "Sources/Clients/JavaScript/swarmoracle.js"
+JURORS = ["ada", "ben", "cleo"]
+SECONDS = 60
+
+
+class Label(enum.Enum):
+    FEAR = "fear"
+    JOY = "joy"
+    ANGER = "anger"
+
+
+class Verdict(enum.Enum):
+    APPROVE = "yes"
+    DECLINE = "no"
+
+
+class Finding(pydantic.BaseModel):
+    label: Label
+    urgent: bool
+    summary: str
+
+
+@dataclasses.dataclass
+class Quote:
+    labels: set[Label]
+    price: float
+    fallback: Label | None = None
+
+
+def setUpModule():
+    global CLUSTER
+    logging.getLogger("swarmoracle").setLevel(logging.CRITICAL)
+    CLUSTER = unittest.enterModuleContext(swarmoracle.local(executable=PROGRAM))
+
+
+class Decisions:
+    """The tests for both kinds of swarm."""
+
+    swarm = "main"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.votes = {}
+        cls.asker = CLUSTER.agent("asker", swarm=cls.swarm, reuse=True)
+        cls.reviewer = CLUSTER.agent("reviewer", swarm=cls.swarm, capabilities=["resolve"])
+        cls.workers = [cls.serve(number, name) for number, name in enumerate(JURORS)]
+
+    @classmethod
+    def serve(cls, number, name):
+        def vote(question):
+            result = cls.votes[question.text][number]
+            return result() if callable(result) else result
+
+        journal = CLUSTER.directory / f"{name}.journal"
+        return CLUSTER.agent(name, swarm=cls.swarm).serve(vote, concurrency=8, journal=journal, background=True)
+
+    def question(self, *votes):
+        text = f"What is the answer to question {len(self.votes)}?"
+        self.votes[text] = votes
+        return text
+
+    def decide(self, *votes, **options):
+        return self.asker.decide(self.question(*votes), JURORS, timeout=SECONDS, **options)
+
+    def ids(self, text):
+        return [question.id for question in self.asker.questions.list() if question.text == text]
+
+    def in_process(self, *command):
+        """Runs a program as the asker, and returns its output as JSON."""
+        key = self.asker._nodes.key
+        environment = os.environ | {
+            "SWARMORACLE_API": ",".join(CLUSTER.urls),
+            "SWARMORACLE_TOKEN": self.asker.token if key is None else json.dumps(key.document),
+        }
+        return json.loads(subprocess.check_output(command, env=environment, timeout=2 * SECONDS))
+
+    def test_a_majority_does_not_wait_for_a_slow_juror(self):
+        release = threading.Event()
+        self.addCleanup(release.set)
+        decision = self.decide(False, Reply("No.", reasoning="It would destroy the data."), release.wait, type=bool)
+        self.assertIs(decision.value, False)
+        responses = {response.name: response for response in decision.responses}
+        self.assertEqual([responses[name].value for name in JURORS], [False, False, None])
+        self.assertEqual(responses["ben"].reasoning, "It would destroy the data.")
+        self.assertFalse(self.asker.outcome(decision.question_id).answer)
+        self.assertIn("format", decision.receipt.document)
+
+    def test_values_keep_their_types(self):
+        finding = Finding(label=Label.JOY, urgent=False, summary="All is well.")
+        for annotation, value in [
+            (int, 0), (float, 2.5), (Label, Label.JOY), (Verdict, Verdict.DECLINE), (Finding, finding),
+            (set[Label], {Label.JOY, Label.FEAR}), (Quote, Quote({Label.ANGER}, 1.5)),
+        ]:
+            with self.subTest(annotation):
+                decision = self.decide(value, value, value, type=annotation, rule="all")
+                self.assertEqual([decision.value, *(one.value for one in decision.responses)], [value] * 4)
+
+    def test_a_pass_and_a_failure_are_no_votes(self):
+        with self.assertRaises(NoDecision) as caught:
+            self.decide(True, Pass("It is not my field."), lambda: 1 / 0, type=bool)
+        responses = {response.name: response for response in caught.exception.responses}
+        self.assertEqual(responses["ben"].reason, "It is not my field.")
+        self.assertEqual(responses["cleo"].error, "ZeroDivisionError: division by zero")
+
+    def test_garbage_is_a_failure(self):
+        with self.assertRaises(NoDecision) as caught:
+            self.decide(True, True, "Yes, but not on production", type=bool, rule="all")
+        [failure] = [response for response in caught.exception.responses if response.kind == "failure"]
+        self.assertIn("not on production", failure.error)
+
+    def test_a_person_decides(self):
+        text = self.question(True, False, None)
+        with ThreadPoolExecutor() as pool:
+            call = pool.submit(self.asker.decide, text, self.workers, type=bool, timeout=SECONDS, review=True)
+            [question] = eventually(lambda: self.ids(text))
+            eventually(lambda: self.asker.questions.get(question).settled)
+            self.reviewer.questions.resolve(question, False, reason="It is too risky.")
+            decision = call.result(SECONDS)
+        self.assertEqual((decision.value, decision.decided_by, decision.reason), (False, "resolver", "It is too risky."))
+        self.assertEqual(decision.reviewer, self.reviewer.agents.me().id)
+
+    def test_a_key_finds_its_question_in_another_process_after_the_deadline(self):
+        text = self.question(True, True, True)
+        first = self.asker.decide(text, JURORS, type=bool, key="once", timeout=3)
+        eventually(lambda: self.asker.questions.get(first.question_id).deadline < datetime.now(UTC).isoformat())
+        call = f"swarmoracle.SwarmOracle().decide({text!r}, {JURORS}, type=bool, key='once', timeout=3)"
+        again = self.in_process(sys.executable, "-c", f"import json, swarmoracle; print(json.dumps({call}.question_id))")
+        self.assertEqual([again], self.ids(text))
+        with self.assertRaises(swarmoracle.IdempotencyMismatch):
+            self.asker.decide(text, JURORS, type=bool, key="once", rule="all")
+
+    def test_javascript_decides_once_for_a_key(self):
+        text = self.question(False, False, True)
+        script = f"""import {{ SwarmOracle }} from "{SDK}";
+            const swarm = new SwarmOracle();
+            const decision = await swarm.decide({text!r}, {JURORS}, {{ type: Boolean, key: "js" }});
+            const {{ answer }} = await swarm.outcome(decision.questionId);
+            const {{ format }} = await decision.receipt.document();
+            console.log(JSON.stringify([decision.value, answer, format, decision.questionId]));"""
+        runs = [self.in_process("node", "--input-type=module", "-e", script) for _ in range(2)]
+        self.assertEqual(runs, [[False, False, "swarmoracle.decision/1", *self.ids(text)]] * 2)
+
+
+class Ordinary(Decisions, unittest.TestCase):
+    def test_fields_are_decided_one_by_one(self):
+        quotes = Quote({Label.JOY, Label.FEAR}, 1), Quote({Label.JOY, Label.ANGER}, 2), Quote({Label.FEAR}, 9)
+        decision = CLUSTER.decide(self.question(*quotes), self.workers, type=Quote, timeout=SECONDS)
+        self.assertEqual(decision.value, Quote({Label.JOY, Label.FEAR}, 2))
+        self.assertEqual({field.path: field.votes for field in decision.fields}["labels.joy"], 2)
+
+    def test_the_async_client_outlasts_the_loss_of_the_quorum(self):
+        asked, release = threading.Event(), threading.Event()
+        text = self.question(*[lambda: asked.set() or release.wait()] * 3)
+
+        def outage():
+            asked.wait(SECONDS)
+            with self.assertLogs("swarmoracle.decide") as logs:
+                for node in 1, 2:
+                    CLUSTER.kill(node)
+                eventually(lambda: logs.records)
+            for node in 1, 2:
+                CLUSTER.start(node)
+            release.set()
+
+        async def main():
+            async with CLUSTER.async_client(self.asker.token) as swarm:
+                call = swarm.decide(text, JURORS, type=bool)
+                decision, _ = await asyncio.gather(call, asyncio.to_thread(outage))
+                await decision.receipt.save(CLUSTER.directory / "receipt.json")
+                return decision.value
+
+        self.assertIs(asyncio.run(main()), True)
+
+
+class Signed(Decisions, unittest.TestCase):
+    swarm = "signed"
+
+    @classmethod
+    def setUpClass(cls):
+        CLUSTER.run("swarm", "create", cls.swarm, "--signed")
+        super().setUpClass()
+
+
+if __name__ == "__main__":
+    unittest.main()
