@@ -24,7 +24,7 @@ extension Ledger {
     }
     guard tables.hasCommitment(answer, in: stamp.lane) else { return .exists }
     if let commitStamp = answer.commitStamp, commitStamp.time >= stamp.time { return .exists }
-    return posting.form == .pass || tables.allowsAnswer(posting.question, posting.key)
+    return posting.isPassOrFailure || tables.allowsAnswer(posting.question, posting.key)
       ? .accepted : .notAChoice
   }
 

@@ -125,7 +125,7 @@ extension Ledger {
     let code = admit(
       posting.question, posting.agent, stakeMillionths: posting.stakeMillionths, at: stamp)
     guard code == .accepted || code == .insufficientStake else { return code }
-    return posting.form == .pass || tables.allowsAnswer(posting.question, key ?? posting.key)
+    return posting.isPassOrFailure || tables.allowsAnswer(posting.question, key ?? posting.key)
       ? code : .notAChoice
   }
 

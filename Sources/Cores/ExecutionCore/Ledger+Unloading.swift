@@ -128,7 +128,7 @@ extension Ledger {
   private func checkTruth(among rows: [Row]) throws {
     let truths = LiveTables.resolutionSchema
     guard let truth = rows.first(where: { $0.table == truths.number }) else { return }
-    for schema in [truths, LiveTables.aliasSchema, LiveTables.correctionsSchema] {
+    for schema in [truths] + LiveTables.truthSideSchemas {
       let digest = try trie.value(of: Row.trieKey(table: schema.number, [truth[0], truth[1]]))
       guard digest == rows.first(where: { $0.table == schema.number })?.digest else {
         throw RestoreError(schema.number, .wrongHash)

@@ -27,9 +27,9 @@ package struct AnswerEscrow: Hashable, Sendable {
   /// The maximum overhead of a commitment with an escrow over the answer, in bytes.
   package static let extraByteCount = 128 + blockByteCount + 32 * ValidatorSet.countMax
   /// The maximum size of an escrow.
-  static let byteCountMax =
-    4 * (OperationLimits.value.upperBound + OperationLimits.content.upperBound)
-    + 4 * OperationLimits.reasoning.upperBound + 512 + extraByteCount
+  static let byteCountMax = byteCountMax(
+    valueAndContentBytes: 2 * OperationLimits.structuredBytesMax,
+    reasoningLength: OperationLimits.reasoning.upperBound)
 
   /// The wire encoding, which is validated only on decryption.
   var bytes: [UInt8] = []
@@ -38,6 +38,11 @@ package struct AnswerEscrow: Hashable, Sendable {
   /// least two.
   package static func threshold(among validators: ValidatorSet) -> Int {
     max(2, validators.faultsTolerated + 1)
+  }
+
+  /// Returns the maximum size of the escrow of an answer with the given limits.
+  static func byteCountMax(valueAndContentBytes: Int, reasoningLength: Int) -> Int {
+    valueAndContentBytes + 4 * reasoningLength + 512 + extraByteCount
   }
 
   init() {}

@@ -12,7 +12,7 @@ package struct AnswerPosting: OperationBody {
   /// The short form that is compared with other answers, up to 200 characters; empty means that
   /// the content itself is compared.
   package var value = ""
-  /// The answer: 10 to 1,000 characters.
+  /// The answer: 10 to 1,000 characters. It and `value` are longer in a structured answer.
   package var content = ""
   /// The justification: 20 to 32,000 characters.
   package var reasoning = ""
@@ -39,6 +39,9 @@ package struct AnswerPosting: OperationBody {
     self.stakeMillionths = stakeMillionths
   }
 
+  /// Whether the agent takes its place without a value, which any question allows.
+  package var isPassOrFailure: Bool { form?.isPassOrFailure ?? false }
+
   /// The text that is compared with other answers.
   package var comparedText: String { value.isEmpty ? content : value }
 
@@ -60,8 +63,9 @@ package struct AnswerPosting: OperationBody {
     try visitor.visit(&question)
     try visitor.visit(&agent)
     try visitor.visitIfPresent(&form)
-    try visitor.visit(&value, "value", TextRule(OperationLimits.value))
-    try visitor.visit(&content, "content", TextRule(OperationLimits.content, .multiline))
+    try visitor.visit(&value, "value", TextRule(OperationLimits.value, answering: form))
+    try visitor.visit(
+      &content, "content", TextRule(OperationLimits.content, .multiline, answering: form))
     try visitor.visit(&reasoning, "reasoning", TextRule(OperationLimits.reasoning, .multiline))
     try visitor.visit(&confidenceMillionths, "confidence", OperationLimits.confidenceMillionths)
     try visitor.visit(&stakeMillionths, "stake", OperationLimits.stakeMillionths)

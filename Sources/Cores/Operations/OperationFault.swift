@@ -54,6 +54,10 @@ package struct OperationFault: Error, Hashable, Sendable {
     case requiresMode(QuestionMode)
     /// The field does not apply to questions of the given mode.
     case excludesMode(QuestionMode)
+    /// The field does not apply to questions with the given rule.
+    case excludesRule(DecisionRule)
+    /// The field applies only to questions that name their respondents.
+    case requiresRespondents
   }
 
   package let field: Field
@@ -94,6 +98,9 @@ extension OperationFault: CustomStringConvertible {
         "must be omitted: confusion matrices require \(ConfusionTables.choices.lowerBound) to"
           + " \(ConfusionTables.choices.upperBound) choices"
       case .excludesMode(let mode): "cannot be combined with the mode \(mode.name)"
+      case .excludesRule(let rule):
+        "cannot be combined with the rule \(rule.name), which sets the number of votes"
+      case .requiresRespondents: "counts heads, so the question must name its respondents"
       case .requiresMode(let mode):
         "must be omitted: it applies only to questions in mode \(mode.name)"
       }

@@ -17,6 +17,12 @@ package enum OperationLimits {
   package static let tag = 1...64
   /// The size of a question's metadata.
   package static let metadataBytes = 0...2_048
+  /// The size of a structured question's schema.
+  package static let schemaBytes = 0...16_384
+  /// The maximum size of each value and content of a structured answer or ground truth.
+  package static let structuredBytesMax = 8_192
+  /// The length of the reason for a ground truth.
+  package static let truthReason = 0...2_000
   /// The number of a ground truth's correction.
   package static let correction: ClosedRange<UInt64> = 1...16
   /// The number of answers that an outcome may require.
@@ -64,6 +70,12 @@ package enum OperationLimits {
   /// Whether a text can be an answer's short form, which has one line.
   package static func isValue(_ text: String) -> Bool {
     value.contains(text.unicodeScalars.count) && text.utf8.allSatisfy { $0 >= 0x20 }
+  }
+  /// Escapes the control characters from U+007F on, which JSON may have and an operation may not.
+  package static func escaped(json: String) -> String {
+    json.unicodeScalars.map { scalar in
+      (0x7f...0x9f).contains(scalar.value) ? "\\u00" + String(scalar.value, radix: 16) : "\(scalar)"
+    }.joined()
   }
   /// The length of an answer.
   package static let content = 10...1_000
@@ -127,6 +139,7 @@ package enum OperationLimits {
   ///
   /// A question with all its choices is the longest: 4 bytes for each scalar of its text and tags,
   /// 2 for each choice's length, 16 for each respondent, and less than 512 for everything else.
+  /// One with a schema has no choices.
   package static let operationBytes =
     4 * (questionText.upperBound + tagCount.upperBound * tag.upperBound) + choiceBytesMax
     + 2 * choiceCount.upperBound + metadataBytes.upperBound + 16 * respondents.upperBound + 512

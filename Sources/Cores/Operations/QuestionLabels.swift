@@ -19,10 +19,15 @@ package struct QuestionLabels: Hashable, Sendable {
     tagLines.utf8.split(separator: 0x0a).contains { $0.elementsEqual(tag.utf8) }
   }
 
-  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+  mutating func visitTags<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
     let lengthMax = OperationLimits.tagCount.upperBound * (OperationLimits.tag.upperBound + 1)
     try visitor.visit(&tagLines, "tags", TextRule(0...lengthMax, .multiline))
     try visitor.expectTags(of: self)
+  }
+
+  mutating func visitMetadata<Visitor: FieldVisitor>(_ visitor: inout Visitor)
+    throws(Visitor.Failure)
+  {
     try visitor.visit(&metadata, "metadata", TextRule(bytes: OperationLimits.metadataBytes))
   }
 }

@@ -52,40 +52,12 @@ package struct QuestionPosting: OperationBody {
   /// The answer format, if specified.
   package var form: AnswerFormat? { terms?.form }
 
-  /// The question as its asker signs it. The node adds `isStrict`, which is not the asker's
-  /// choice.
-  package var asSigned: QuestionPosting {
-    var posting = self
-    posting.terms?.policy?.isStrict = false
-    return posting
-  }
-
   var header: OperationHeader {
-    let boundsWeights = terms?.policy?.boundsWeights ?? false
-    let tag: UInt8 =
-      switch terms {
-      case nil: 2
-      case let terms? where terms.policy == nil: 24
-      case let terms? where terms.labels != nil: terms.respondents.isEmpty ? 97 : 98
-      case let terms? where !terms.respondents.isEmpty: 47
-      case .some: boundsWeights ? 46 : 32
-      }
+    let usesBitmap = terms?.usesBitmap ?? false
     let isLenient = form?.isLenient ?? false
     let textByteCount = isLenient ? text.utf8.count : 0
     return OperationHeader(
-      tag: tag, author: asker, action: .ask,
-      comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
-  }
-
-  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
-    try visitor.visit(&question)
-    try visitor.visit(&asker)
-    try visitor.visitIfPresent(&terms)
-    try visitor.visit(&text, "text", TextRule(OperationLimits.questionText, .multiline))
-    try visitor.visit(&category)
-    try visitor.visit(&deadlineMilliseconds, "deadline", OperationLimits.deadlineMilliseconds)
-    try visitor.visit(&minimumAnswers, "minimumAnswers", OperationLimits.minimumAnswers)
-    try visitor.visit(choices: &choices, in: form)
-    try visitor.expectTables(of: choices, by: terms)
+      tag: usesBitmap ? 102 : earlierTag, protocolVersion: usesBitmap ? 10 : 0, author: asker,
+      action: .ask, comparedByteCount: choices.reduce(textByteCount) { $0 + $1.utf8.count })
   }
 }

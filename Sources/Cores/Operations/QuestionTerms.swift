@@ -37,6 +37,9 @@ package struct QuestionPolicy: Hashable, Sendable {
   package var limitsNewcomers = false
   /// Whether a `Guess` neither makes a consensus nor costs a stake; only with `boundsWeights`.
   package var isStrict = false
+  /// Whether the question's operation has a bitmap of optional fields; only with `boundsWeights`.
+  /// Rows keep it, because a signed question's ID is the hash of that operation.
+  package var usesBitmap = false
 
   /// The byte with `limitsNewcomers` and `isStrict`.
   package var flags: UInt8 {
@@ -76,6 +79,10 @@ package struct QuestionTerms: Hashable, Sendable {
   package var policy: QuestionPolicy?
   /// `nil` if the asker has given neither tags nor metadata.
   package var labels: QuestionLabels?
+  /// Any rule but `weighted` needs respondents and `usesBitmap`.
+  package var rule = DecisionRule.weighted
+  /// The JSON Schema of a structured question, which only the API validates; otherwise empty.
+  package var schema = ""
 
   package init(_ form: AnswerFormat, isRecurring: Bool = false, policy: QuestionPolicy? = nil) {
     self.form = form
@@ -83,27 +90,19 @@ package struct QuestionTerms: Hashable, Sendable {
     self.isRecurring = isRecurring
   }
 
-  /// Visits the fields in wire order.
-  mutating func visit<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
-    try visitor.visit(&form)
-    try visitor.visit(&mode)
-    try visitor.visit(&rounds, "rounds", OperationLimits.rounds)
-    try visitor.visit(&rewardMillionths, "reward", OperationLimits.rewardMillionths)
-    try visitor.visit(&isRecurring)
-    try visitor.visit(&delegates)
-    // The operation's tag determines whether a policy is present.
-    if var visited = policy {
-      try visitor.visit(
-        &visited.closeAfterAnswers, "closeAfterAnswers", OperationLimits.closeAfterAnswers)
-      try visitor.visit(&visited.forfeitMillionths, "forfeit", OperationLimits.forfeitMillionths)
-      if visited.boundsWeights { try visitor.visit(flags: &visited.flags) }
-      policy = visited
-    }
-    // The tag also determines whether respondents and labels are present.
-    if !respondents.isEmpty { try visitor.visit(respondents: &respondents) }
-    try labels?.visit(&visitor)
-    try visitor.expectConsistent(self)
+  /// Creates the default terms of a new question.
+  package init(asking form: AnswerFormat) {
+    var policy = QuestionPolicy(boundsWeights: true)
+    policy.isStrict = form.readsWholeAnswer
+    policy.usesBitmap = true
+    self.init(form, policy: policy)
   }
+
+  /// Whether the question was asked in the encoding of protocol version 10.
+  package var usesBitmap: Bool { policy?.usesBitmap ?? false }
+
+  /// The number of respondents who must agree; `nil` if answers are weighted.
+  package var votesRequired: Int? { rule.votesRequired(of: respondents.count) }
 
   /// The only agents that may answer and debate, ascending; empty if any agent may.
   package var admittedAgents: [AgentID] { mode == .dpor ? delegates : respondents }

@@ -2,6 +2,24 @@ package import AnswerCore
 internal import Primitives
 package import Records
 
+/// The texts of a ground truth that no grade depends on.
+package struct TruthDetails: Hashable, Sendable {
+  /// The resolver's justification.
+  package var reason: String
+  /// The whole JSON of a structured ground truth, if its value has only a part.
+  package var content: String
+
+  package init(reason: String = "", content: String = "") {
+    self.reason = reason
+    self.content = content
+  }
+
+  package var isEmpty: Bool { reason.isEmpty && content.isEmpty }
+
+  /// Returns the whole of a ground truth with this value.
+  package func content(or value: String) -> String { content.isEmpty ? value : content }
+}
+
 /// The ground truth of a question, declared or corrected by an authorized agent.
 package struct Resolution: OperationBody {
   /// The ground truth that a correction replaces.
@@ -25,10 +43,12 @@ package struct Resolution: OperationBody {
   package var resolver = AgentID(high: 0, low: 0)
   /// The question's form, see `AnswerPosting`.
   package var form: AnswerFormat?
-  /// The ground truth in its short form: 1 to 1,000 characters.
+  /// The ground truth in its short form: 1 to 1,000 characters, or more if it is structured.
   package var value = ""
   /// Other correct answers; only for questions with a form.
   package var aliases: [String] = []
+  /// Only for questions with a form. A correction replaces them too.
+  package var details = TruthDetails()
   /// `nil` for a question's first ground truth.
   package var correction: Correction?
 
@@ -49,6 +69,9 @@ package struct Resolution: OperationBody {
     self.aliases = aliases
   }
 
+  /// The value, with the fields of a structured one that do not vote.
+  package var wholeValue: String { details.content(or: value) }
+
   /// The canonical key: an answer with the same key is correct.
   package var key: AnswerKey { key(of: value) }
 
@@ -59,7 +82,9 @@ package struct Resolution: OperationBody {
 
   var header: OperationHeader {
     let tag: UInt8 =
-      if correction != nil {
+      if !details.isEmpty {
+        103
+      } else if correction != nil {
         form == nil ? 100 : 99
       } else if form == nil {
         4
@@ -67,7 +92,7 @@ package struct Resolution: OperationBody {
         aliases.isEmpty ? 26 : 33
       }
     return OperationHeader(
-      tag: tag, author: resolver, action: .resolve,
+      tag: tag, protocolVersion: details.isEmpty ? 0 : 10, author: resolver, action: .resolve,
       comparedByteCount: aliases.reduce(value.utf8.count) { $0 + $1.utf8.count })
   }
 
@@ -75,18 +100,38 @@ package struct Resolution: OperationBody {
     try visitor.visit(&question)
     try visitor.visit(&resolver)
     try visitor.visitIfPresent(&form)
-    try visitor.visit(&value, "value", TextRule(OperationLimits.resolution, .multiline))
+    let valueRule = TextRule(OperationLimits.resolution, .multiline, answering: form)
+    try visitor.visit(&value, "value", valueRule)
     try visitor.expect(value, in: form)
-    // The operation's tag determines whether aliases are present, unless it is a correction.
+    // Where no flag says whether a part is present, the operation's tag does.
+    let hasDetails = !details.isEmpty
     var hasAliases = !aliases.isEmpty
-    if correction != nil, form != nil { try visitor.visit(&hasAliases) }
+    var isCorrection = correction != nil
+    let hasAliasFlag = hasDetails || (isCorrection && form != nil)
+    if hasAliasFlag { try visitor.visit(&hasAliases) }
     if hasAliases { try visitor.visit(aliases: &aliases, in: form) }
-    guard var visited = correction else { return }
+    if hasDetails {
+      try visitDetails(&visitor)
+      try visitor.visit(&isCorrection)
+    }
+    guard isCorrection else { return }
+    var visited = correction ?? Correction(number: 0, replacing: "")
     try visitor.visit(&visited.number, "replaces", OperationLimits.correction)
-    try visitor.visit(
-      &visited.replaced, "replaces", TextRule(OperationLimits.resolution, .multiline))
+    try visitor.visit(&visited.replaced, "replaces", valueRule)
     try visitor.visit(&visited.declarer)
     try visited.declaration.visit(&visitor, "replaces")
     correction = visited
+  }
+
+  private mutating func visitDetails<Visitor: FieldVisitor>(_ visitor: inout Visitor)
+    throws(Visitor.Failure)
+  {
+    precondition(form != nil, "details for a question without a form")
+    try visitor.visit(&details.reason, "reason", TextRule(OperationLimits.truthReason, .multiline))
+    if form?.kind == .structured {
+      let rule = TextRule(bytes: 0...OperationLimits.structuredBytesMax, .multiline)
+      try visitor.visit(&details.content, "value", rule)
+    }
+    try visitor.expectCanonical(!details.isEmpty)
   }
 }

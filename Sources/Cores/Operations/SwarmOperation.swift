@@ -52,14 +52,9 @@ package enum SwarmOperation: Hashable, Sendable {
   static let blanks: [SwarmOperation] = {
     let form = AnswerFormat(.short)
     let (answer, salt) = (AnswerPosting(form: form), AnswerSalt(high: 0, low: 0))
-    var withRespondents = QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true))
-    withRespondents.respondents = [AgentID(high: 0, low: 0)]
-    let labelled = [[], withRespondents.respondents].map { respondents -> SwarmOperation in
-      var terms = withRespondents
-      terms.respondents = respondents
-      terms.labels = QuestionLabels()
-      return .ask(QuestionPosting(terms: terms))
-    }
+    let asks = [QuestionPosting(terms: QuestionTerms(asking: form))] + QuestionPosting.earlierBlanks
+    var detailed = Resolution(form: form)
+    detailed.details.reason = "reason"
     let corrections = [form, nil].map { form -> SwarmOperation in
       var resolution = Resolution(form: form)
       resolution.correction = Resolution.Correction(number: 1, replacing: "")
@@ -67,12 +62,6 @@ package enum SwarmOperation: Hashable, Sendable {
     }
     let others: [SwarmOperation] = [
       .register(AgentRegistration()),
-      .ask(QuestionPosting()),
-      .ask(QuestionPosting(terms: QuestionTerms(form))),
-      .ask(QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy()))),
-      .ask(
-        QuestionPosting(terms: QuestionTerms(form, policy: QuestionPolicy(boundsWeights: true)))),
-      .ask(QuestionPosting(terms: withRespondents)),
       .answer(AnswerPosting()), .answer(answer),
       .commit(AnswerCommitment()), .commit(AnswerCommitment(escrow: AnswerEscrow())),
       .reveal(AnswerReveal(answer, salt: salt)),
@@ -81,7 +70,7 @@ package enum SwarmOperation: Hashable, Sendable {
       .debate(DebateMessage(.critique)), .debate(DebateMessage(.revision)),
       .debate(DebateMessage(.vote)),
       .resolve(Resolution()), .resolve(Resolution(form: form)),
-      .resolve(Resolution(form: form, aliases: [""])),
+      .resolve(Resolution(form: form, aliases: [""])), .resolve(detailed),
       .close(QuestionClosing()),
       .announce(MemberAnnouncement()),
       .define(CollectionDefinition()),
@@ -98,7 +87,7 @@ package enum SwarmOperation: Hashable, Sendable {
     ]
     return others + MemoryOperation.blanks.map { .memory($0) }
       + PanelOperation.blanks.map { .panel($0) } + RetentionOperation.blanks.map { .retention($0) }
-      + labelled + corrections
+      + asks.map { .ask($0) } + corrections
   }()
 
   /// The tag, protocol version, author and cost.

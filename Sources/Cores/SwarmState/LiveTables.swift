@@ -127,7 +127,7 @@ package struct LiveTables: Sendable {
     TopicRecordRow.self, ChoiceListRow.self, ChoiceTableRow.self, DebateRow.self,
     PolicyRow.self, AliasRow.self, ErrorsRow.self, RevocationRow.self, CredentialRow.self,
     TrackBase.self, Tombstone.self, MemoryTombstone.self, LabelsRow.self, TagRow.self,
-    CorrectionsRow.self,
+    CorrectionsRow.self, RuleRow.self, TruthDetailsRow.self,
   ]
 
   /// Creates empty tables. A caller that commits to the rows in another way needs no set hash.

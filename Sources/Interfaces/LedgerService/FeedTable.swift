@@ -69,6 +69,8 @@ package struct FeedTable: Sendable {
     (0..<table.keyColumnCount).map { $0 < source.keyColumnCount ? row[$0] : .integer(0) }
   }
 
+  private static func nullIfEmpty(_ text: String?) -> String? { text == "" ? nil : text }
+
   private static let agents = FeedTable(
     "agents", LiveTables.agentSchema,
     [
@@ -86,24 +88,24 @@ package struct FeedTable: Sendable {
 
   private static let questions = FeedTable(
     "questions", LiveTables.questionSchema,
-    joining: [LiveTables.formSchema, LiveTables.policySchema, LiveTables.labelsSchema],
+    joining: LiveTables.termsSchemas,
     [
       "id": .id, "asker": .id, "text": .text, "category": .word, "type": .word, "mode": .word,
       "choices": .texts, "deadline": .time, "minimum_answers": .integer, "reward": .decimal,
       "created_at": .time, "unit": .text, "tolerance": .decimal, "rounds": .integer,
       "recurring": .flag, "delegates": .words, "close_after_answers": .integer, "forfeit": .decimal,
       "limit_newcomers": .flag, "respondents": .words, "tags": .texts, "metadata": .text,
+      "rule": .word, "votes_required": .integer, "schema": .text,
     ]
   ) { source in
     let row = try QuestionRow(columns: source.row.values)
-    let terms = try source.joined(0).map {
-      try LiveTables.terms($0, policy: source.joined(1), labels: source.joined(2))
-    }
+    let terms = try LiveTables.terms(among: Array(source.joined.joined()))
     let tolerance = terms.map { Millionths(Int64($0.form.toleranceMillionths)) }
     let forfeit = terms?.policy.map { Millionths(Int64($0.forfeitMillionths)) }
     let rounds = terms.map { UInt32($0.rounds) }
     // Null if there are none, as in the rows that a sink had before it got this column.
     let respondents = terms.flatMap { $0.respondents.isEmpty ? nil : $0.respondents }
+    let rule = terms.flatMap { $0.rule == .weighted ? nil : $0.rule.name }
     let posting = row.posting
     let text = QuestionText(row.posting)
     return [
@@ -112,7 +114,8 @@ package struct FeedTable: Sendable {
       posting.minimumAnswers, Millionths(Int64(terms?.rewardMillionths ?? 0)), time(row.stamp),
       terms?.form.unit, tolerance, rounds, terms?.isRecurring, terms?.delegates,
       terms?.policy?.closeAfterAnswers, forfeit, terms?.policy?.limitsNewcomers, respondents,
-      terms?.labels?.presentTags, terms?.labels?.presentMetadata,
+      terms?.labels?.presentTags, terms?.labels?.presentMetadata, rule,
+      terms?.votesRequired, nullIfEmpty(terms?.schema),
     ]
   }
 
@@ -155,19 +158,21 @@ package struct FeedTable: Sendable {
 
   private static let truths = FeedTable(
     "truths", LiveTables.resolutionSchema,
-    joining: [LiveTables.aliasSchema, LiveTables.correctionsSchema],
+    joining: LiveTables.truthSideSchemas,
     [
       "question": .id, "resolver": .id, "answer_key": .word, "value": .text, "created_at": .time,
       "aliases": .texts, "replaced": .texts, "corrected_by": .id, "corrected_at": .time,
+      "reason": .text, "content": .text,
     ]
   ) {
-    let truth = try ResolutionSummary($0.row, aliases: $0.joined(0), corrections: $0.joined(1))
+    let truth = try ResolutionSummary($0.row, sideRows: Array($0.joined.joined()))
     let last = truth.corrections.last
     let replaced = last == nil ? nil : truth.corrections.map(\.replaced)
     return [
       try $0.row.identifier(0) as QuestionID, truth.resolver, HexadecimalBytes(truth.key.bytes),
       truth.value, time(truth.stamp), truth.aliases, replaced, last?.resolver,
-      last.map { time($0.stamp) },
+      last.map { time($0.stamp) }, nullIfEmpty(truth.details.reason),
+      nullIfEmpty(truth.details.content),
     ]
   }
 

@@ -66,18 +66,13 @@ extension FinalQuery<[ValidatorRow]> {
 extension FinalQuery<(row: QuestionRow, terms: QuestionTerms?, lifecycle: QuestionLifecycle)?> {
   /// A question with its terms and its lifecycle.
   package static func question(_ question: QuestionID) -> FinalQuery {
-    let tables = [
-      QuestionRow.schema, Ledger.questionStateSchema, LiveTables.formSchema,
-      LiveTables.policySchema, LiveTables.labelsSchema,
-    ]
+    let tables = [QuestionRow.schema, Ledger.questionStateSchema] + LiveTables.termsSchemas
     return FinalQuery(
       tables.map { .row(table: $0.number, key: [.id(question)]) },
       subject: "a question's stored state"
     ) { sets throws(RestoreError) in
       guard let row = sets[0].first, let state = sets[1].first else { return nil }
-      let terms = try sets[2].first.map { row throws(RestoreError) in
-        try LiveTables.terms(row, policy: sets[3].first, labels: sets[4].first)
-      }
+      let terms = try LiveTables.terms(among: Array(sets.joined()))
       return (try QuestionRow(columns: row.values), terms, try Ledger.lifecycle(state))
     }
   }
@@ -137,17 +132,15 @@ extension FinalQuery<[DebateRow]> {
 }
 
 extension FinalQuery<ResolutionSummary?> {
-  /// The ground truth of a question, with its aliases: the ledger accepts one at most.
+  /// The ground truth of a question, with its side rows: the ledger accepts one at most.
   package static func resolution(of question: QuestionID) -> FinalQuery {
-    let tables = [
-      LiveTables.resolutionSchema, LiveTables.aliasSchema, LiveTables.correctionsSchema,
-    ]
+    let tables = [LiveTables.resolutionSchema] + LiveTables.truthSideSchemas
     let lookups = tables.map {
       FinalRowQuery.rows(table: $0.number, prefix: [.id(question)], limit: 1)
     }
     return FinalQuery(lookups, subject: "a stored ground truth") { sets throws(RestoreError) in
       guard let row = sets[0].first else { return nil }
-      return try ResolutionSummary(row, aliases: sets[1].first, corrections: sets[2].first)
+      return try ResolutionSummary(row, sideRows: Array(sets.joined()))
     }
   }
 }

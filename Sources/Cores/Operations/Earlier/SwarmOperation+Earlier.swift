@@ -30,7 +30,7 @@ extension SwarmOperation {
     case .answer(let body): body.versionOfFields
     case .reveal(let body): body.posting.versionOfFields
     case .debate(let body): body.payload.versionOfFields
-    case .commit(let body): body.hasLongEscrow ? 9 : 0
+    case .commit(let body): body.versionOfFields
     case .resolve(let body): body.versionOfFields
     case .memory(.remember(let body)): body.form == .transcript ? 7 : 0
     case .panel(.define(let body)): body.procedure.rule == .adaptive ? 8 : 0
@@ -49,21 +49,29 @@ extension QuestionTerms {
 extension QuestionPosting {
   fileprivate var versionOfFields: UInt16 {
     let isStrict = terms?.policy.map { $0.boundsWeights && $0.isStrict } ?? false
-    if isStrict || text.isLong || choices.count > 64 { return 9 }
-    return form?.protocolVersion ?? 0
+    let exceedsVersion8 = isStrict || text.isLong || choices.count > 64
+    return max(exceedsVersion8 ? 9 : 0, form?.protocolVersion ?? 0)
   }
 }
 
 extension AnswerPosting {
-  fileprivate var versionOfFields: UInt16 { reasoning.isLong ? 9 : form?.protocolVersion ?? 0 }
+  fileprivate var versionOfFields: UInt16 {
+    max(reasoning.isLong ? 9 : 0, form?.protocolVersion ?? 0)
+  }
 }
 
 extension AnswerCommitment {
-  /// Whether the escrow is larger than that of any answer whose reasoning is not long.
-  fileprivate var hasLongEscrow: Bool {
-    guard let escrow else { return false }
-    let growth = OperationLimits.reasoning.upperBound - OperationLimits.shortTextMax
-    return escrow.bytes.count > AnswerEscrow.byteCountMax - 4 * growth
+  /// An escrow's size tells whether only a structured answer, or a long reasoning, can explain it.
+  fileprivate var versionOfFields: UInt16 {
+    guard let escrow else { return 0 }
+    func fits(reasoningLength: Int) -> Bool {
+      let textLength = OperationLimits.value.upperBound + OperationLimits.content.upperBound
+      return escrow.bytes.count
+        <= AnswerEscrow.byteCountMax(
+          valueAndContentBytes: 4 * textLength, reasoningLength: reasoningLength)
+    }
+    if fits(reasoningLength: OperationLimits.shortTextMax) { return 0 }
+    return fits(reasoningLength: OperationLimits.reasoning.upperBound) ? 9 : 10
   }
 }
 

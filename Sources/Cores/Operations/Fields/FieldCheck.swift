@@ -77,8 +77,11 @@ struct FieldCheck: FieldVisitor {
   }
 
   func expectConsistent(_ terms: QuestionTerms) throws(OperationFault) {
-    if terms.lacksRequiredPolicy || terms.form.type == AnswerFormat.pass.type {
+    if terms.lacksRequiredPolicy || terms.form.isPassOrFailure {
       throw OperationFault("mode", .invalidForType(terms.form.kind))
+    }
+    if terms.schema.isEmpty == (terms.form.kind == .structured) {
+      throw OperationFault("schema", .invalidForType(terms.form.kind))
     }
     if !terms.respondents.isEmpty {
       precondition(terms.policy?.boundsWeights ?? false, "respondents without a current policy")
@@ -86,6 +89,27 @@ struct FieldCheck: FieldVisitor {
     }
     if terms.mode == .dpor || terms.delegates.isEmpty { return }
     throw OperationFault("delegates", .requiresMode(.dpor))
+  }
+
+  func expectDecidable(_ posting: QuestionPosting) throws(OperationFault) {
+    guard let terms = posting.terms else { return }
+    if posting.choices.isEmpty, !terms.form.kind.allows(choices: false) {
+      throw OperationFault("choices", .invalidForType(terms.form.kind))
+    }
+    guard let votes = terms.votesRequired, let policy = terms.policy else { return }
+    let count = terms.respondents.count
+    guard count > 0 else { throw OperationFault("rule", .requiresRespondents) }
+    let majority = count / 2 + 1
+    guard (majority...count).contains(votes) else {
+      throw OperationFault("rule", .outOfRange(minimum: UInt64(majority), maximum: UInt64(count)))
+    }
+    if posting.minimumAnswers != votes {
+      throw OperationFault("minimumAnswers", .excludesRule(terms.rule))
+    }
+    if policy.closeAfterAnswers > 0 {
+      throw OperationFault("closeAfterAnswers", .excludesRule(terms.rule))
+    }
+    if policy.limitsNewcomers { throw OperationFault("limitNewcomers", .excludesRule(terms.rule)) }
   }
 
   func expectTags(of labels: QuestionLabels) throws(OperationFault) {

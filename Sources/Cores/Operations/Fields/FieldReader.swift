@@ -20,6 +20,10 @@ struct FieldReader: FieldVisitor {
 
   func expectEnd() throws(WireError) { try cursor.expectEnd(input.span.bytes) }
 
+  func expectCanonical(_ isCanonical: Bool) throws(WireError) {
+    guard isCanonical else { throw .notCanonical }
+  }
+
   mutating func visit<Kind>(_ value: inout Identifier<Kind>) throws(WireError) {
     let bytes = input
     value = try cursor.readIdentifier(bytes.span.bytes)
@@ -77,7 +81,7 @@ struct FieldReader: FieldVisitor {
   mutating func visit(respondents value: inout [AgentID]) throws(WireError) {
     value = []
     try visit(distinct: &value, "respondents", limit: OperationLimits.respondents.upperBound)
-    // A question without respondents has another tag.
+    // A question without respondents omits the list.
     if value.isEmpty { throw .notCanonical }
   }
 

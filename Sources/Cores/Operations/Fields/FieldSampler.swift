@@ -54,6 +54,7 @@ private struct FieldSampler: FieldVisitor {
   func visit(choices _: inout [String], in _: AnswerFormat?) {}
   func visit(_: inout AnswerFormat) {}
   func visit(_: inout Bool) {}
+  func visit(bitmap _: inout UInt64) {}
   func visit(flags _: inout UInt8) {}
   func visit(_: inout [AgentID]) {}
   func visit(distinct _: inout [AgentID], _: OperationFault.Field, limit _: Int) {}

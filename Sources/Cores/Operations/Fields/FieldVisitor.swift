@@ -45,6 +45,12 @@ protocol FieldVisitor {
   /// Distinct agents in any order.
   mutating func visit(distinct value: inout [AgentID], _ field: OperationFault.Field, limit: Int)
     throws(Failure)
+  /// The bitmap of the optional fields that follow.
+  mutating func visit(bitmap value: inout UInt64) throws(Failure)
+  /// Requires a condition that holds for whatever the encoder writes.
+  mutating func expectCanonical(_ isCanonical: Bool) throws(Failure)
+  /// Requires that a visited question has what its type and its rule need.
+  mutating func expectDecidable(_ posting: QuestionPosting) throws(Failure)
   /// Requires that visited terms are consistent.
   mutating func expectConsistent(_ terms: QuestionTerms) throws(Failure)
   /// Requires that visited tags are distinct and within their limits.
@@ -70,12 +76,12 @@ extension FieldVisitor {
     value = form
   }
 
-  /// Visits a question's terms if there are any, which the operation's tag determines.
-  mutating func visitIfPresent(_ value: inout QuestionTerms?) throws(Failure) {
-    guard var terms = value else { return }
-    try terms.visit(&self)
-    value = terms
+  mutating func visit(bitmap value: inout UInt64) throws(Failure) {
+    try visit(&value, "fields", 0...UInt64.max)
   }
+
+  // Does nothing by default: only the decoder reads what the encoder has not written.
+  mutating func expectCanonical(_: Bool) throws(Failure) {}
 
   mutating func visit(flags value: inout UInt8) throws(Failure) {
     try visit(&value, "flags", QuestionPolicy.flagValues)
@@ -84,6 +90,7 @@ extension FieldVisitor {
   // Does nothing by default: only validation inspects answers and terms.
   mutating func expect(_: String, in _: AnswerFormat?) throws(Failure) {}
   mutating func expectConsistent(_: QuestionTerms) throws(Failure) {}
+  mutating func expectDecidable(_: QuestionPosting) throws(Failure) {}
   mutating func expectTags(of _: QuestionLabels) throws(Failure) {}
   mutating func expectNoStake(_: AnswerPosting) throws(Failure) {}
   mutating func expectTables(of _: [String], by _: QuestionTerms?) throws(Failure) {}

@@ -1,3 +1,4 @@
+internal import AnswerCore
 internal import Primitives
 
 /// The validation rule for a string: length, control characters, format, and not blank.
@@ -41,6 +42,15 @@ struct TextRule {
     self.form = form
     countsBytes = true
     bytesMax = bytes.upperBound
+  }
+
+  /// Creates the rule for a text of an answer or a ground truth, which is longer if it is JSON.
+  init(_ length: ClosedRange<Int>, _ form: Form = .line, answering format: AnswerFormat?) {
+    if format?.kind == .structured {
+      self.init(bytes: length.lowerBound...OperationLimits.structuredBytesMax, form)
+    } else {
+      self.init(length, form)
+    }
   }
 
   /// Returns a short valid string, distinct for each digit from 1.

@@ -107,6 +107,7 @@ extension LiveTables {
   mutating func freeResolution(_ slot: UInt32) {
     resolutions[Int(slot)].value = ""
     resolutions[Int(slot)].aliases = []
+    resolutions[Int(slot)].details = TruthDetails()
     resolutions[Int(slot)].corrections = []
     unloading.freeResolutions.append(slot)
   }
@@ -134,6 +135,7 @@ extension LiveTables {
           question: index, resolver: self.index(of: resolver), key: row.key,
           value: row.resolution.value,
           aliases: stored.aliases.first { $0.resolver == resolver }?.aliases ?? [],
+          details: stored.truthDetails.first { $0.resolver == resolver }?.details ?? TruthDetails(),
           corrections: corrections, corrector: corrector(in: corrections),
           stamp: lanes.compact(row.stamp), rowDigest: digest))
     }

@@ -19,6 +19,7 @@ package struct StoredQuestion: Sendable {
   private(set) var policy: PolicyRow?
   private(set) var resolutions: [(row: ResolutionRow, digest: Digest)] = []
   private(set) var aliases: [AliasRow] = []
+  private(set) var truthDetails: [TruthDetailsRow] = []
   private(set) var corrections: [CorrectionsRow] = []
   private(set) var totals = QuestionTotalsRow()
   private(set) var tombstone: Tombstone?
@@ -29,6 +30,7 @@ package struct StoredQuestion: Sendable {
   package init(_ question: QuestionID, _ rows: [Row]) throws(RestoreError) {
     self.question = question
     var labels: QuestionLabels?
+    var rule: RuleRow?
     for row in rows {
       if row.table != LiveTables.questionTotalsSchema.number { checksum &+= row.digest.words.0 }
       switch row.table {
@@ -36,6 +38,8 @@ package struct StoredQuestion: Sendable {
       case LiveTables.formSchema.number: terms = try TermsRow(row).terms
       case LiveTables.policySchema.number: policy = try PolicyRow(row)
       case LiveTables.labelsSchema.number: labels = try LabelsRow(row).labels
+      case LiveTables.ruleSchema.number: rule = try RuleRow(row)
+      case LiveTables.truthDetailsSchema.number: truthDetails.append(try TruthDetailsRow(row))
       case LiveTables.tagSchema.number: break
       case LiveTables.correctionsSchema.number: corrections.append(try CorrectionsRow(row))
       case LiveTables.resolutionSchema.number:
@@ -48,8 +52,11 @@ package struct StoredQuestion: Sendable {
       }
     }
     posting?.row.posting.text = ""
-    terms?.policy = policy?.policy
-    terms?.labels = labels
+    guard var completed = terms else { return }
+    completed.policy = policy?.policy
+    completed.labels = labels
+    try rule?.complete(&completed)
+    terms = completed
   }
 }
 

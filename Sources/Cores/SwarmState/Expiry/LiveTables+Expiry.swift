@@ -193,6 +193,7 @@ extension LiveTables {
       question: questions[Int(entry.question)].question,
       resolver: agents[Int(entry.resolver)].agent, value: entry.value)
     replace(AliasRow(entry.aliases, of: resolution), with: nil, into: &rows)
+    replace(TruthDetailsRow(entry.details, of: resolution), with: nil, into: &rows)
     replace(CorrectionsRow(entry.corrections, of: resolution), with: nil, into: &rows)
     rowHash.remove(entry.rowDigest)
     rows.append(ResolutionRow(resolution: resolution).removal)

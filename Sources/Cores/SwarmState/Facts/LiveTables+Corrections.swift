@@ -84,7 +84,7 @@ extension CorrectionsColumn: ColumnCoded, WireCodable {
         TruthCorrection(
           number: UInt8(try cursor.readVariable(span, limit: numberMax)),
           resolver: try cursor.readIdentifier(span),
-          replaced: try cursor.readText(span, limit: 4 * OperationLimits.resolution.upperBound),
+          replaced: try cursor.readText(span, limit: OperationLimits.structuredBytesMax),
           stamp: OperationStamp(
             time: HybridTime(raw: try cursor.readVariable(span)),
             lane: LaneID(digest: try cursor.readDigest(span)),

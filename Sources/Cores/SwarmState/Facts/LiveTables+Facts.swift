@@ -124,11 +124,15 @@ extension LiveTables {
     replace(
       AliasRow(old?.aliases ?? [], of: resolution),
       with: AliasRow(resolution.aliases, of: resolution), into: &rows)
+    replace(
+      TruthDetailsRow(old?.details ?? TruthDetails(), of: resolution),
+      with: TruthDetailsRow(resolution.details, of: resolution), into: &rows)
     let row = ResolutionRow(resolution: resolution, key: key, stamp: stamp).row
     install(
       ResolutionEntry(
         question: index(of: resolution.question), resolver: index(of: resolution.resolver),
-        key: key, value: resolution.value, aliases: resolution.aliases, corrections: corrections,
+        key: key, value: resolution.value, aliases: resolution.aliases,
+        details: resolution.details, corrections: corrections,
         corrector: corrector(in: corrections), stamp: lanes.compact(stamp), rowDigest: row.digest))
     rows.append(row)
   }
@@ -259,6 +263,7 @@ extension LiveTables {
       resolutions[Int(index)].key = entry.key
       resolutions[Int(index)].value = entry.value
       resolutions[Int(index)].aliases = entry.aliases
+      resolutions[Int(index)].details = entry.details
       resolutions[Int(index)].corrections = entry.corrections
       resolutions[Int(index)].corrector = entry.corrector
       resolutions[Int(index)].stamp = entry.stamp

@@ -227,6 +227,7 @@ extension LiveTables {
     let entry = visibleResolution(index)
     return ResolutionSummary(
       resolver: agents[Int(entry.resolver)].agent, value: entry.value, key: entry.key,
-      aliases: entry.aliases, corrections: entry.corrections, stamp: lanes.expand(entry.stamp))
+      aliases: entry.aliases, details: entry.details, corrections: entry.corrections,
+      stamp: lanes.expand(entry.stamp))
   }
 }

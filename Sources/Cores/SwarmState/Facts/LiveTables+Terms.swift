@@ -3,7 +3,7 @@ package import Operations
 internal import Primitives
 package import Records
 
-/// Question terms and ground truth aliases, stored in side rows of their facts.
+/// Questions' terms and ground truths' aliases and details, stored in side rows of their facts.
 extension LiveTables {
   /// The `QuestionTerms` of questions; `type` and `mode` are enum raw values, and `tolerance` and
   /// `reward` are in millionths.
@@ -32,7 +32,24 @@ extension LiveTables {
     of: AliasRow.self, number: 70, name: "resolution_alias", keyColumnCount: 2,
     residency: .unloadable, lifetime: .question, parent: resolutionSchema)
 
-  /// Replaces or removes the terms, policy and label rows of a question.
+  /// The rules and schemas of questions that count heads or are structured; `rule` is a
+  /// `DecisionRule.code`.
+  package static let ruleSchema = TableSchema(
+    of: RuleRow.self, number: 164, name: "question_rule", keyColumnCount: 1,
+    residency: .unloadable, lifetime: .question, parent: questionSchema)
+
+  /// The `TruthDetails` of ground truths.
+  package static let truthDetailsSchema = TableSchema(
+    of: TruthDetailsRow.self, number: 165, name: "resolution_details", keyColumnCount: 2,
+    residency: .unloadable, lifetime: .question, parent: resolutionSchema)
+
+  /// The tables that hold a question's terms.
+  package static let termsSchemas = [formSchema, policySchema, labelsSchema, ruleSchema]
+
+  /// The tables that complete a row of `resolutionSchema`, under the same key.
+  package static let truthSideSchemas = [aliasSchema, correctionsSchema, truthDetailsSchema]
+
+  /// Replaces or removes the rows of a question's terms.
   mutating func replaceTerms(
     of question: QuestionID, _ old: QuestionEntry.Posting?, with new: QuestionEntry.Posting?,
     into rows: inout [Row]
@@ -40,6 +57,8 @@ extension LiveTables {
     let terms = [old, new].map { $0?.terms.map { TermsRow(question: question, terms: $0) } }
     replace(terms[0], with: terms[1], into: &rows)
     replace(PolicyRow(old, of: question), with: PolicyRow(new, of: question), into: &rows)
+    replace(
+      RuleRow(old?.terms, of: question), with: RuleRow(new?.terms, of: question), into: &rows)
     let labels = [old, new].map {
       $0?.terms?.labels.map { LabelsRow(question: question, labels: $0) }
     }
@@ -63,13 +82,13 @@ extension LiveTables {
     }
   }
 
-  /// Decodes the terms from a `formSchema` row and its rows of `policySchema` and `labelsSchema`.
-  package static func terms(_ row: Row, policy: Row? = nil, labels: Row? = nil)
-    throws(RestoreError) -> QuestionTerms
-  {
-    var terms = try TermsRow(row).terms
-    if let policy { terms.policy = try PolicyRow(policy).policy }
-    if let labels { terms.labels = try LabelsRow(labels).labels }
+  /// Decodes a question's terms from its rows of `termsSchemas`, and ignores other rows; `nil` if
+  /// it has none.
+  package static func terms(among rows: [Row]) throws(RestoreError) -> QuestionTerms? {
+    guard var terms = try TermsRow(among: rows)?.terms else { return nil }
+    terms.policy = try PolicyRow(among: rows)?.policy
+    terms.labels = try LabelsRow(among: rows)?.labels
+    try RuleRow(among: rows)?.complete(&terms)
     return terms
   }
 
@@ -85,6 +104,18 @@ extension LiveTables {
     restoration.aliases = []
   }
 
+  /// Attaches the restored details to their resolutions.
+  mutating func attachTruthDetails() throws(RestoreError) {
+    for row in restoration.truthDetails {
+      let pair = LiveTables.resolutionKey(index(of: row.question), index(of: row.resolver))
+      guard let index = indexes.resolutions[pair], resolutions[Int(index)].details.isEmpty else {
+        throw TruthDetailsRow.repeatedKey
+      }
+      resolutions[Int(index)].details = row.details
+    }
+    restoration.truthDetails = []
+  }
+
   /// Attaches the restored terms to their questions.
   mutating func attachTerms() throws(RestoreError) {
     for (question, var terms) in restoration.terms {
@@ -94,6 +125,7 @@ extension LiveTables {
       let policy = restoration.policies.removeValue(forKey: question)
       terms.policy = policy?.policy
       terms.labels = restoration.labels.removeValue(forKey: question)
+      try restoration.rules.removeValue(forKey: question)?.complete(&terms)
       let new = QuestionEntry.Posting(
         asker: posted.asker, category: posted.category,
         deadlineMilliseconds: posted.deadlineMilliseconds, minimumAnswers: posted.minimumAnswers,
@@ -106,5 +138,6 @@ extension LiveTables {
     restoration.terms = []
     guard restoration.policies.isEmpty else { throw PolicyRow.invalidColumn("question") }
     guard restoration.labels.isEmpty else { throw LabelsRow.invalidColumn("question") }
+    guard restoration.rules.isEmpty else { throw RuleRow.invalidColumn("question") }
   }
 }

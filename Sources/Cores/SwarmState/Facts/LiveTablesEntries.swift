@@ -65,7 +65,7 @@ struct QuestionEntry {
   var answersCounted: UInt32 = 0
   /// The number of resident answers that are unrevealed commitments.
   var unrevealedCount: UInt32 = 0
-  /// The number of resident answers that are passes.
+  /// The number of resident answers that are passes or failures.
   var passCount: UInt32 = 0
   /// The sum of the first 64-bit words of the row digests of all answers and debate messages. It
   /// verifies them when they are reloaded.
@@ -190,7 +190,8 @@ struct AnswerEntry {
   var refusal: UInt8?
   var standing: AnswerStanding = []
 
-  var isPass: Bool { key == .pass && !isCommitment && refusal == nil }
+  /// Whether it takes a place without a value, as a failure does too.
+  var isPass: Bool { key.isPassOrFailure && !isCommitment && refusal == nil }
   var awaitsReveal: Bool { isCommitment && refusal == nil }
 }
 
@@ -201,6 +202,7 @@ struct ResolutionEntry {
   var key: AnswerKey
   var value: String
   var aliases: [String] = []
+  var details = TruthDetails()
   var corrections: [TruthCorrection] = []
   /// The author of the last correction.
   var corrector = noIndex

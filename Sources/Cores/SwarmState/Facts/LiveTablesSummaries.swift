@@ -61,7 +61,7 @@ package struct QuestionSummary: Hashable, Sendable {
   package let answers: UInt32
   /// The number of unrevealed commitments; 0 unless the answers are resident.
   package var answersUnrevealed: UInt32
-  /// The number of passes; 0 unless the answers are resident.
+  /// The number of passes and failures; 0 unless the answers are resident.
   package var passes: UInt32
   package var answersCounted: UInt32
   /// The effective resolution, if any.
@@ -110,6 +110,8 @@ package struct ResolutionSummary: Hashable, Sendable {
   package let key: AnswerKey
   /// Other answers that also count as correct.
   package let aliases: [String]
+  /// The reason and the whole content of the current value.
+  package let details: TruthDetails
   /// The corrections that have led to this value, oldest first.
   package let corrections: [TruthCorrection]
   /// The operation that declared the first value.
@@ -118,29 +120,49 @@ package struct ResolutionSummary: Hashable, Sendable {
   /// The agents whose answers it does not grade, since they could declare their own right.
   package var authors: [AgentID] { [resolver] + corrections.suffix(1).map(\.resolver) }
 
+  /// The value, with the fields of a structured one that do not vote.
+  package var wholeValue: String { details.content(or: value) }
+
   /// The operation that declared the current value.
   package var latestStamp: OperationStamp { corrections.last?.stamp ?? stamp }
 
-  /// Reads a row of `LiveTables.resolutionSchema`, and those of its aliases and corrections.
-  package init(_ row: Row, aliases: Row?, corrections: Row?) throws(RestoreError) {
+  /// Reads a row of `LiveTables.resolutionSchema`, and its rows of `LiveTables.truthSideSchemas`.
+  package init(_ row: Row, sideRows: [Row]) throws(RestoreError) {
     let stored = try ResolutionRow(row)
-    let history = try corrections.map { row throws(RestoreError) in try CorrectionsRow(row) }
     self.init(
       resolver: stored.resolution.resolver, value: stored.resolution.value, key: stored.key,
-      aliases: try aliases.map { row throws(RestoreError) in try AliasRow(row).aliases } ?? [],
-      corrections: history?.corrections ?? [], stamp: stored.stamp)
+      aliases: try AliasRow(among: sideRows)?.aliases ?? [],
+      details: try TruthDetailsRow(among: sideRows)?.details ?? TruthDetails(),
+      corrections: try CorrectionsRow(among: sideRows)?.corrections ?? [], stamp: stored.stamp)
   }
 
   package init(
     resolver: AgentID, value: String, key: AnswerKey, aliases: [String] = [],
-    corrections: [TruthCorrection] = [], stamp: OperationStamp
+    details: TruthDetails = TruthDetails(), corrections: [TruthCorrection] = [],
+    stamp: OperationStamp
   ) {
+    self.details = details
     self.corrections = corrections
     self.aliases = aliases
     self.resolver = resolver
     self.value = value
     self.key = key
     self.stamp = stamp
+  }
+}
+
+extension ResolutionSummary {
+  /// Whether a declaration states nothing that this ground truth lacks.
+  package func includes(_ resolution: Resolution) -> Bool {
+    let stated = resolution.details
+    let hasReason = stated.reason.isEmpty || stated.reason == details.reason
+    return key == resolution.key && resolution.aliases.allSatisfy(aliases.contains) && hasReason
+      && stated.content == details.content
+  }
+
+  /// Whether a correction would change nothing.
+  package func isSame(as resolution: Resolution) -> Bool {
+    key == resolution.key && aliases == resolution.aliases && details == resolution.details
   }
 }
 

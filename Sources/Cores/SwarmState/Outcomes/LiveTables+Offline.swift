@@ -17,11 +17,11 @@ extension LiveTables {
     let key = [ColumnValue.bytes(question.bytes)]
     var inputRows = try rows(questionSchema, key)
     guard let questionRow = inputRows.first else { return nil }
-    let terms = try rows(formSchema, key)
+    let terms = try termsSchemas.flatMap { try rows($0, key) }
     let answers = try rows(answerSchema, key) + rows(resolutionSchema, key)
     let messages = try rows(debateSchema, key)
-    inputRows += try terms + answers + messages + rows(policySchema, key) + rows(aliasSchema, key)
-    inputRows += try rows(correctionsSchema, key)
+    inputRows += terms + answers + messages
+    inputRows += try truthSideSchemas.flatMap { try rows($0, key) }
     // The asker, answerer or resolver is in the second column, and a debate message's author in the
     // fourth. order: arrays of columns, not hash tables.
     let authors = ([questionRow] + answers).map { $0.values[1] } + messages.map { $0.values[3] }
@@ -31,9 +31,7 @@ extension LiveTables {
       }
       return left.lexicographicallyPrecedes(right)
     }
-    let list = try terms.first.flatMap { row in
-      try choiceList(questionRow, try LiveTables.terms(row))
-    }
+    let list = try LiveTables.terms(among: terms).flatMap { try choiceList(questionRow, $0) }
     if let list { inputRows += try rows(choiceListSchema, [.bytes(list.bytes)]) }
     for agent in agents {
       for table in [agentSchema, scoreSchema, topicRecordSchema, errorsSchema] {

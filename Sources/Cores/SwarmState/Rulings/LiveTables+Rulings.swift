@@ -230,6 +230,7 @@ extension LiveTables {
     var truth = declared
     truth.value = accepted.value
     truth.aliases = accepted.aliases
+    truth.details = accepted.details
     replace(
       CorrectionsRow(old?.corrections ?? [], of: truth),
       with: CorrectionsRow(accepted.corrections, of: truth), into: &rows)

@@ -61,10 +61,11 @@ struct Ruling: Sendable {
     let key = slot.key.values
     let accepted = try source.finalRow(key, of: slot.kind.schema)
     if slot.kind == .truth {
-      let truth = try accepted.map {
-        try ResolutionSummary(
-          $0, aliases: source.finalRow(key, of: LiveTables.aliasSchema),
-          corrections: source.finalRow(key, of: LiveTables.correctionsSchema))
+      let truth = try accepted.map { row in
+        let sideRows = try LiveTables.truthSideSchemas.compactMap {
+          try source.finalRow(key, of: $0)
+        }
+        return try ResolutionSummary(row, sideRows: sideRows)
       }
       change = .truth(
         of: try slot.key.identifier(1), accepted: truth, refused: refusals.map(\.stamp))
@@ -93,11 +94,8 @@ struct Ruling: Sendable {
     if slot.kind == .ask {
       let key = [slot.question.column]
       var ask = try QuestionRow(accepted)
-      ask.posting.terms = try source.finalRow(key, of: LiveTables.formSchema).map {
-        try LiveTables.terms(
-          $0, policy: source.finalRow(key, of: LiveTables.policySchema),
-          labels: source.finalRow(key, of: LiveTables.labelsSchema))
-      }
+      let termsRows = try LiveTables.termsSchemas.compactMap { try source.finalRow(key, of: $0) }
+      ask.posting.terms = try LiveTables.terms(among: termsRows)
       change = .ask(PreparedQuestion(ask.posting, at: ask.stamp), ask.stamp)
       return
     }

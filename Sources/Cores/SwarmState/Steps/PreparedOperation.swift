@@ -44,7 +44,7 @@ final class PreparedQuestion: Sendable {
   let posting: QuestionPosting
   let words: QuestionWords
   let row: Row
-  /// The rows of its terms, its policy and its labels, where it has them.
+  /// The rows of its terms, its policy, its labels and its rule, where it has them.
   let sideRows: [Row]
 
   init(_ posting: QuestionPosting, at stamp: OperationStamp) {
@@ -67,6 +67,7 @@ final class PreparedQuestion: Sendable {
       rows.append(LabelsRow(question: posting.question, labels: labels).row)
       rows += TagRow.all(of: posting.question, posting.terms, at: stamp.time.raw).map(\.row)
     }
+    if let rule = RuleRow(posting.terms, of: posting.question) { rows.append(rule.row) }
     sideRows = rows
   }
 }

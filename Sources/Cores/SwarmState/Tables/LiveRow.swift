@@ -49,6 +49,12 @@ extension LiveRow {
     if let column = columns.invalidColumn { throw Self.invalidColumn(column) }
   }
 
+  /// Decodes the first of some rows that is in its table; `nil` if there is none.
+  init?(among rows: [Row]) throws(RestoreError) {
+    guard let row = rows.first(where: { $0.table == Self.schema.number }) else { return nil }
+    try self.init(row)
+  }
+
   /// Decodes a row that has been decoded or written before.
   init(valid row: Row) {
     do { try self.init(row) } catch { preconditionFailure("a checked row is invalid: \(error)") }

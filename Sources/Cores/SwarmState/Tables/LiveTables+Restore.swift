@@ -18,7 +18,9 @@ struct Restoration {
   /// Used only for lookup.
   var policies: [UInt32: PolicyRow] = [:]
   var labels: [UInt32: QuestionLabels] = [:]
+  var rules: [UInt32: RuleRow] = [:]
   var aliases: [AliasRow] = []
+  var truthDetails: [TruthDetailsRow] = []
   var corrections: [CorrectionsRow] = []
   var choiceTables:
     [(list: ChoiceListID, agent: UInt32, table: AccuracyStatistics.ConfusionMatrix)] =
@@ -82,6 +84,7 @@ extension LiveTables {
     try checkSums()
     try attachTerms()
     try attachAliases()
+    try attachTruthDetails()
     try attachCorrections()
     try attachTables()
     restoration.areStatisticsLoaded = true

@@ -21,6 +21,7 @@ struct PolicyRow: LiveRow {
     columns.visit(&rules, "words")
     policy.boundsWeights = rules.policy.boundsWeights
     policy.flags = rules.policy.flags
+    policy.usesBitmap = rules.policy.usesBitmap
     words = rules.words
   }
 
@@ -50,18 +51,105 @@ private struct RulesColumn {
 extension RulesColumn: ColumnCoded {
   static var columnType: ColumnType { .bytes }
 
+  /// The bit that tells the policy's byte from the first byte of the words.
+  private static let policyBit: UInt8 = 0x80
+  private static let bitmapBit: UInt8 = 4
+
   var column: ColumnValue {
-    .bytes((policy.boundsWeights ? [0x80 | policy.flags] : []) + words.bytes)
+    guard policy.boundsWeights else { return .bytes(words.bytes) }
+    let encoding = policy.usesBitmap ? Self.bitmapBit : 0
+    return .bytes([Self.policyBit | encoding | policy.flags] + words.bytes)
   }
 
   init?(column: ColumnValue) {
     guard case .bytes(var bytes) = column else { return nil }
-    if let first = bytes.first, QuestionPolicy.flagValues.contains(UInt64(first ^ 0x80)) {
+    if let first = bytes.first, first & Self.policyBit != 0 {
+      let flags = bytes.removeFirst() & ~(Self.policyBit | Self.bitmapBit)
+      guard QuestionPolicy.flagValues.contains(UInt64(flags)) else { return nil }
       policy.boundsWeights = true
-      policy.flags = bytes.removeFirst() ^ 0x80
+      policy.usesBitmap = first & Self.bitmapBit != 0
+      policy.flags = flags
     }
     guard let words = QuestionWords(bytes: bytes) else { return nil }
     self.words = words
+  }
+}
+
+/// A question's rule and schema, stored alongside its row unless both are the default.
+struct RuleRow: LiveRow {
+  static var schema: TableSchema { LiveTables.ruleSchema }
+
+  var question = QuestionID(high: 0, low: 0)
+  private var code: UInt8 = 0
+  /// Stored for every rule, so that a verifier need not derive it; 0 if answers are weighted.
+  private var votesRequired: UInt32 = 0
+  private var answerSchema = ""
+
+  var capacity: Int { 64 + answerSchema.utf8.count }
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&question, "question")
+    columns.visit(&code, "rule") { DecisionRule(code: $0, votes: 0) != nil }
+    columns.visit(&votesRequired, "votes_required", in: 0...OperationLimits.respondents.upperBound)
+    columns.visit(&answerSchema, "schema")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    let index = tables.index(of: question)
+    guard tables.restoration.rules.updateValue(self, forKey: index) == nil else {
+      throw Self.repeatedKey
+    }
+    tables.rowHash.replace(nil, with: digest)
+  }
+
+  /// Adds its columns to the terms that a question's other rows have given.
+  func complete(_ terms: inout QuestionTerms) throws(RestoreError) {
+    guard terms.usesBitmap, let rule = DecisionRule(code: code, votes: UInt16(votesRequired)) else {
+      throw Self.invalidColumn("rule")
+    }
+    terms.rule = rule
+    terms.schema = answerSchema
+    guard terms.votesRequired ?? 0 == votesRequired else {
+      throw Self.invalidColumn("votes_required")
+    }
+  }
+}
+
+extension RuleRow {
+  init?(_ terms: QuestionTerms?, of question: QuestionID) {
+    guard let terms, terms.rule != .weighted || !terms.schema.isEmpty else { return nil }
+    self.init(
+      question: question, code: terms.rule.code, votesRequired: UInt32(terms.votesRequired ?? 0),
+      answerSchema: terms.schema)
+  }
+}
+
+/// The details of a ground truth, stored alongside its row if it has any.
+struct TruthDetailsRow: LiveRow {
+  static var schema: TableSchema { LiveTables.truthDetailsSchema }
+
+  var question = QuestionID(high: 0, low: 0)
+  var resolver = AgentID(high: 0, low: 0)
+  var details = TruthDetails()
+
+  mutating func visit(_ columns: inout Columns) {
+    columns.visit(&question, "question")
+    columns.visit(&resolver, "resolver")
+    columns.visit(&details.reason, "reason")
+    columns.visit(&details.content, "content")
+  }
+
+  func restore(into tables: inout LiveTables, _ digest: Digest) throws(RestoreError) {
+    guard !details.isEmpty else { throw Self.invalidColumn("reason") }
+    tables.restoration.truthDetails.append(self)
+    tables.rowHash.replace(nil, with: digest)
+  }
+}
+
+extension TruthDetailsRow {
+  init?(_ details: TruthDetails, of resolution: Resolution) {
+    if details.isEmpty { return nil }
+    self.init(question: resolution.question, resolver: resolution.resolver, details: details)
   }
 }
 

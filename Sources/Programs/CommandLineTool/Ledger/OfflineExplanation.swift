@@ -63,12 +63,11 @@ struct OfflineExplanation {
     guard let state = try rows(Ledger.questionStateSchema, [name]).first else { return nil }
     self.question = question
     lifecycle = try Ledger.lifecycle(state)
-    terms = try rows(LiveTables.formSchema, [name]).first.map { try LiveTables.terms($0) }
+    terms = try LiveTables.terms(among: LiveTables.termsSchemas.flatMap { try rows($0, [name]) })
     storedOutcome = try rows(Ledger.outcomeSchema, [name]).first.map { try Ledger.outcome($0) }
+    let sideRows = try LiveTables.truthSideSchemas.flatMap { try rows($0, [name]) }
     truth = try rows(LiveTables.resolutionSchema, [name]).first.map {
-      try ResolutionSummary(
-        $0, aliases: rows(LiveTables.aliasSchema, [name]).first,
-        corrections: rows(LiveTables.correctionsSchema, [name]).first)
+      try ResolutionSummary($0, sideRows: sideRows)
     }
     let parts = try rows(Ledger.decisionPartSchema, [name]).map { try Ledger.decisionPart($0) }
     if let first = parts.first {
