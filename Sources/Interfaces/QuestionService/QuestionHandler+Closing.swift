@@ -3,6 +3,7 @@ internal import HandlerKit
 internal import SwarmBackend
 internal import AnswerCore
 internal import ExecutionCore
+internal import JSONText
 internal import Operations
 internal import Primitives
 internal import Records
@@ -42,17 +43,22 @@ private struct ClosedQuestion: DescribedObject {
 }
 
 struct ResolutionRequest: Request {
-  var value = ""
+  var value = TextOrJSON()
   var aliases: [String] = []
   var correctAgents: [String] = []
-  var replaces: String?
+  var replaces: TextOrJSON?
+  var reason = ""
+
+  private static let valueKind = FieldRule.Kind.scalar(
+    OperationLimits.resolution, allowsLines: true, jsonBytesMax: OperationLimits.structuredBytesMax)
 
   static var title: String? { "QuestionResolution" }
   static var acceptsNull: Bool { true }
   static let fields: [Field<ResolutionRequest>] = [
     Field(
-      "value", .scalar(OperationLimits.resolution, allowsLines: true), \.value, isRequired: true,
-      "The ground truth as a short answer. Must be one of the choices, if any."),
+      "value", valueKind, \.value, isRequired: true,
+      "The ground truth as a short answer. Must be one of the choices, or JSON that fits the"
+        + " schema, if the question has either."),
     Field(
       "aliases", .lines(each: OperationLimits.resolution, count: OperationLimits.aliases),
       \.aliases,
@@ -61,8 +67,12 @@ struct ResolutionRequest: Request {
       "correctAgents", .lines(each: 32...36, count: 0...1_000), \.correctAgents,
       "The IDs of agents whose answers are right. Their answers become aliases."),
     Field(
-      "replaces", .scalar(OperationLimits.resolution, allowsLines: true), \.replaces,
+      "replaces", valueKind, \.replaces,
       "The current ground truth, to correct it. By default, a correction waits until it is final."),
+    Field(
+      "reason", .text(OperationLimits.truthReason), \.reason,
+      "Why this is the ground truth. Whoever can read the question can read it."
+    ).since(10),
   ]
 }
 
@@ -198,17 +208,17 @@ extension QuestionHandler {
     _ request: ResolutionRequest, for summary: QuestionSummary
   ) throws(APIProblem) -> Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>> {
     let resolution = try resolution(request, of: summary)
-    let key = resolution.key
     guard resolution.correction == nil else { throw .statementMismatch }
     if let existing = summary.resolution {
-      guard existing.key == key, resolution.aliases.allSatisfy(existing.aliases.contains) else {
+      guard existing.includes(resolution) else {
         throw APIProblem(
           .alreadyResolved,
           "the ground truth was already declared as \"\(existing.value.prefix(200))\" by"
-            + " \(existing.resolver); to correct it or its aliases, name it in replaces")
+            + " \(existing.resolver); to correct it, its aliases or its reason, name it in replaces"
+        )
       }
       return try confirm(existing, as: resolution).map {
-        MergedResponse(ResolvedQuestion(question: summary.question, value: existing.value), $0)
+        MergedResponse(ResolvedQuestion(question: summary.question, value: existing.wholeValue), $0)
       }
     }
     return try write([.resolve(resolution)], to: [.resolution(summary.question)]) {
@@ -216,7 +226,8 @@ extension QuestionHandler {
       try call.resolve(request)
     } done: {
       .now(
-        MergedResponse(ResolvedQuestion(question: summary.question, value: resolution.value), $0))
+        MergedResponse(
+          ResolvedQuestion(question: summary.question, value: resolution.wholeValue), $0))
     }
   }
 
@@ -232,14 +243,22 @@ extension QuestionHandler {
         nil
       }
     }
-    let aliases = try aliases(of: request, to: summary)
-    let resolution =
-      signed
-      ?? Resolution(
-        question: summary.question, resolver: agent.agent, form: summary.form,
-        value: summary.offeredChoices.resolve(request.value), aliases: aliases)
+    var resolution = Resolution(
+      question: summary.question, resolver: agent.agent, form: summary.form, value: "",
+      aliases: try aliases(signed?.aliases ?? request.aliases, to: summary))
+    let stated = try summary.statedTruth(
+      signed.map { TextOrJSON($0.value) } ?? request.value, field: "value")
+    resolution.value = stated.value
+    resolution.details = TruthDetails(reason: request.reason, content: stated.content)
+    if summary.form == nil, !request.reason.isEmpty {
+      throw APIProblem(field: "reason", rule: "conflict", "requires a question that has a type")
+    }
+    // A signed one has passed the same checks, and must be written as it is.
+    if let signed { resolution = signed }
     try Self.check(.resolve(resolution))
-    try Self.checkChoice(resolution.key, of: summary, field: "value")
+    guard summary.offeredChoices.allows(resolution.key) else {
+      throw summary.notAChoice(field: "value")
+    }
     guard resolution.key != .abstention else {
       throw APIProblem(
         field: "value", rule: "format", "is an abstention, which cannot be ground truth")
@@ -258,11 +277,11 @@ extension QuestionHandler {
       Query.answer(question.question, $0)
     }
     guard queries.count == agents.count else { throw invalid("must be a list of agent IDs") }
-    guard let form = question.form else { throw invalid("requires a question that has a type") }
+    let form = try Self.formWithAliases(of: question, field: "correctAgents")
     return try readFirst(queries).map { rows throws(APIProblem) in
       var result = request
       result.correctAgents = []
-      var keys = Set(([request.value] + request.aliases).map(form.key))
+      var keys = Set(([request.value.text] + request.aliases).map(form.key))
       for (agent, row) in zip(agents, rows) {
         guard let row, !row.isHidden, row.key.isVote else {
           throw invalid("names \(agent), which passed, or has no revealed answer on this node")
@@ -283,18 +302,38 @@ extension QuestionHandler {
     }
   }
 
-  /// Validates a request's aliases and returns their stored form.
-  private func aliases(
-    of request: ResolutionRequest, to question: QuestionSummary
-  ) throws(APIProblem) -> [String] {
-    if request.aliases.isEmpty { return [] }
-    guard let form = question.form else {
-      throw APIProblem(field: "aliases", rule: "conflict", "requires a question that has a type")
+  /// Validates the aliases of a ground truth and returns their stored form.
+  private func aliases(_ texts: [String], to question: QuestionSummary) throws(APIProblem)
+    -> [String]
+  {
+    if texts.isEmpty { return [] }
+    _ = try Self.formWithAliases(of: question, field: "aliases")
+    return try texts.map { text throws(APIProblem) in
+      try question.statedValue(of: text, field: "aliases")
     }
-    let aliases = request.aliases.map(question.offeredChoices.resolve)
-    for alias in aliases {
-      try Self.checkChoice(form.key(of: alias), of: question, field: "aliases")
+  }
+
+  /// Returns the form of a question whose ground truth can have aliases, and rejects any other.
+  private static func formWithAliases(of question: QuestionSummary, field: String)
+    throws(APIProblem) -> AnswerFormat
+  {
+    guard let form = question.form, form.kind != .structured else {
+      throw APIProblem(
+        field: field, rule: "conflict", "requires a question that has a type other than structured")
     }
-    return aliases
+    return form
+  }
+}
+
+extension QuestionSummary {
+  /// Returns the value that a text states as ground truth, and its `TruthDetails.content`.
+  func statedTruth(_ given: TextOrJSON, field: String) throws(APIProblem) -> (
+    value: String, content: String
+  ) {
+    let text = try text(of: given, field: field)
+    guard form?.kind == .structured else { return (try statedValue(of: text, field: field), "") }
+    let (value, paddedContent) = try structuredAnswer(.string(text), field: field)
+    let content = paddedContent.trimmed
+    return (value, content.isSame(as: value) ? "" : content)
   }
 }

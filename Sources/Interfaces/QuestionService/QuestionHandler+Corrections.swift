@@ -11,14 +11,17 @@ internal import SwarmState
 extension QuestionHandler {
   typealias CorrectionResponse = Deferred<MergedResponse<ResolvedQuestion, WriteReceipt>>
 
-  func correct(_ replaced: String, by request: ResolutionRequest, _ question: QuestionSummary)
+  func correct(_ named: TextOrJSON, by request: ResolutionRequest, _ question: QuestionSummary)
     throws(APIProblem) -> CorrectionResponse
   {
     var call = self
     // Only the ledger chooses between concurrent corrections.
     call.context.options.consistency = context.options.consistency ?? WriteLevel.final.rawValue
     let id = question.question
-    let value = question.offeredChoices.resolve(request.value)
+    // A stored value may be one that a new ground truth could not have.
+    let replaced = (try? question.statedTruth(named, field: "replaces").value) ?? named.text
+    let stated = try question.statedTruth(request.value, field: "value")
+    let value = stated.content.isEmpty ? stated.value : stated.content
     return try call.once("correct", about: id.bytes, question: id) { values in
       // A request that is not valid has no claim, and no record either.
       guard let number = values.first.flatMap({ UInt8($0) }),
@@ -43,8 +46,8 @@ extension QuestionHandler {
         )
       }
       var resolution = try resolution(request, of: question)
-      let response = ResolvedQuestion(question: id, value: resolution.value)
-      if resolution.key == truth.key, resolution.aliases == truth.aliases {
+      let response = ResolvedQuestion(question: id, value: resolution.wholeValue)
+      if truth.isSame(as: resolution) {
         guard let pending = pendingCorrection(of: truth, id) else {
           return try confirm(truth, as: resolution).map { MergedResponse(response, $0) }
         }
@@ -53,8 +56,7 @@ extension QuestionHandler {
           try replace(replaced, by: request, of: id)
         }
       }
-      let next = try correction(
-        of: truth, named: question.offeredChoices.resolve(replaced), by: resolution, question)
+      let next = try correction(of: truth, named: replaced, by: resolution, question)
       resolution.correction = next
       return try write([.resolve(resolution)], to: [.resolution(id)], result: ["\(next.number)"]) {
         call throws(APIProblem) in
@@ -81,6 +83,7 @@ extension QuestionHandler {
   {
     var claim = resolution
     claim.aliases = truth.aliases
+    claim.details = truth.details
     claim.correction = truth.corrections.last.map {
       Resolution.Correction(number: $0.number, replacing: $0.replaced)
     }

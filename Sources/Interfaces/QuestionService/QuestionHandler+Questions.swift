@@ -74,12 +74,15 @@ package struct PostingRequest: Request {
       + Field.all(RequestedLabels.fields, in: \PostingRequest.labels)
   }()
 
-  /// The question with `minimumAnswers` capped at `closeAfterAnswers` and at the number of
-  /// respondents, since it can never have more answers.
-  var effectiveText: QuestionText {
+  /// Returns the question with its `minimumAnswers`. A rule that counts heads sets the default, and
+  /// otherwise `closeAfterAnswers` and the number of respondents cap it.
+  func effectiveText() throws(APIProblem) -> QuestionText {
     var effectiveText = text
-    let respondents = Set(options.respondentTexts.compactMap { AgentID(text: $0) })
-    for limit in [options.closeAfterAnswers, UInt32(respondents.count)] where limit > 0 {
+    let respondentCount = try options.respondents().count
+    let votes = try options.rule().votesRequired(of: respondentCount)
+    if text.minimumAnswers == 0 { effectiveText.minimumAnswers = UInt32(max(votes ?? 3, 1)) }
+    guard votes == nil else { return effectiveText }
+    for limit in [options.closeAfterAnswers, UInt32(respondentCount)] where limit > 0 {
       effectiveText.minimumAnswers = min(effectiveText.minimumAnswers, limit)
     }
     return effectiveText
@@ -154,8 +157,9 @@ extension QuestionPosting {
 
   /// Whether it is decided like a question that a node builds. A signing client chooses the terms.
   fileprivate var hasCurrentRules: Bool {
-    guard let terms, let policy = terms.policy, policy.boundsWeights else { return false }
-    return choices.isEmpty ? terms.form == terms.form.lenient : !terms.form.isLenient
+    guard let terms, terms.usesBitmap else { return hasRulesOfVersion9 }
+    let form = terms.form
+    return choices.isEmpty ? form == form.bare && !form.isByField : !form.isLenient && !form.isBare
   }
 }
 
@@ -180,7 +184,7 @@ extension QuestionHandler {
 
   /// Builds the question that a request asks. In a signed swarm, `identified` replaces its ID.
   func draft(_ request: PostingRequest, id: QuestionID) throws(APIProblem) -> QuestionPosting {
-    let text = request.effectiveText
+    let text = try request.effectiveText()
     return QuestionPosting(
       question: id, asker: agent.agent, terms: try terms(of: request),
       text: text.text.paddedScalars(to: OperationLimits.questionText.lowerBound),
@@ -215,6 +219,9 @@ extension QuestionHandler {
       try Self.check(.ask(posting))
       guard let known = questions.summary(of: posting.question) else {
         guard posting.hasCurrentRules else { throw .outdatedStatement }
+        if let schema = signed?.terms?.schema, !schema.isEmpty {
+          try StructuredAnswers.check(schema: schema)
+        }
         return try call.post(posting) { call throws(APIProblem) in
           try call.askSigned(draft, isTimed: isTimed)
         }
@@ -234,7 +241,7 @@ extension QuestionHandler {
     -> QuestionPosting
   {
     var posting = draft
-    // A statement does not have this flag.
+    // A statement without a bitmap does not have this flag.
     posting.terms?.policy?.isStrict = draft.form?.readsWholeAnswer ?? false
     let stride = UInt64(SwarmGenesis.hostsMax)
     if isTimed {
@@ -289,15 +296,19 @@ extension QuestionHandler {
   /// Returns a question's answer format and decision settings.
   private func terms(of request: PostingRequest) throws(APIProblem) -> QuestionTerms {
     let text = request.text
-    let form = request.form.form(choices: text.choices)
-    let isRecurring = backend.lookUp {
+    var form = request.form.form(choices: text.choices)
+    if text.choices.isEmpty { form = form.bare(under: backend.protocolVersion) }
+    // The clients of a signed swarm could not verify a vote by field.
+    if form.kind == .structured, backend.authority == nil { form = form.byField }
+    var terms = try request.options.terms(form)
+    terms.policy?.usesBitmap = asksWithBitmap
+    terms.schema = try request.form.schemaText()
+    terms.labels = try request.labels.labels()
+    terms.isRecurring = backend.lookUp { [form] in
       $0.hasSeen(choices: text.choices, of: text.category, in: form)
     }
-    var terms = request.options.terms(form, isRecurring: isRecurring)
-    terms.labels = try request.labels.labels()
-    terms.respondents = try request.options.respondents()
     if terms.mode == .dpor { terms.delegates = backend.finalSummary.delegates(in: text.category) }
-    let limitsByDefault = canDefaultToLimit && isRegistrationOpen && terms.admittedAgents.isEmpty
+    let limitsByDefault = asksWithBitmap && isRegistrationOpen && terms.admittedAgents.isEmpty
     terms.policy?.limitsNewcomers = request.options.limitsNewcomers ?? limitsByDefault
     return terms
   }
@@ -327,9 +338,9 @@ extension QuestionHandler {
   static func check(
     _ request: PostingRequest, repeats stored: QuestionPosting, _ terms: QuestionTerms?
   ) throws(APIProblem) {
-    guard QuestionText(stored).isSame(as: request.effectiveText),
+    guard QuestionText(stored).isSame(as: try request.effectiveText()),
       request.isTimed || request.deadlineMilliseconds == stored.deadlineMilliseconds,
-      try request.labels.labels() == terms?.labels, request.matches(terms)
+      try request.labels.labels() == terms?.labels, try request.matches(terms)
     else {
       throw APIProblem(
         .idempotencyMismatch,
@@ -360,16 +371,5 @@ extension QuestionHandler {
       row.posting.deadlineMilliseconds = accepted.deadlineMilliseconds
     }
     return QuestionView(row: row, progress: progress, statement: statement)
-  }
-
-  /// Rejects an answer that is not one of the question's choices, if it has any.
-  static func checkChoice(
-    _ key: AnswerKey, of question: QuestionSummary, field: String
-  ) throws(APIProblem) {
-    if question.offeredChoices.allows(key) { return }
-    let choices = question.choices.prefix(8).map { "\"\($0)\"" }.joined(separator: ", ")
-    let more = question.choices.count > 8 ? " and \(question.choices.count - 8) more" : ""
-    throw APIProblem(
-      field: field, rule: "choice", "must be one of the question's choices: \(choices)\(more)")
   }
 }

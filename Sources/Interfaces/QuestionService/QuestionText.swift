@@ -1,4 +1,5 @@
 internal import AnswerCore
+package import JSONText
 package import Operations
 internal import Primitives
 package import Records
@@ -10,7 +11,8 @@ internal import SwarmState
 package struct QuestionText: Request {
   package var text = ""
   package var category = QuestionCategory.factual
-  package var minimumAnswers: UInt32 = 3
+  /// 0 if a request omits it.
+  package var minimumAnswers: UInt32 = 0
   package var choices: [String] = []
 
   package init() {}
@@ -31,7 +33,8 @@ package struct QuestionText: Request {
       "The allowed answers, distinct in canonical form. Omit for free text."),
     Field(
       "minimumAnswers", .integer(1...Int64(OperationLimits.minimumAnswers.upperBound)),
-      echoed: \.minimumAnswers, defaultValue: "3", "Answers required for an outcome."),
+      echoed: \.minimumAnswers, defaultValue: "3",
+      "Answers required for an outcome. Omit it with a rule that counts heads, which sets it."),
   ]
 
   static let properties = fields.compactMap(\.echoed)
@@ -49,6 +52,7 @@ struct RequestedForm: Request {
   var type: String?
   var unit: String?
   var tolerance: Millionths?
+  var schema: String?
 
   static let fields: [Field<RequestedForm>] = [
     Field(
@@ -60,23 +64,36 @@ struct RequestedForm: Request {
     Field(
       "tolerance", .decimal(1...AnswerFormat.toleranceMax), \.tolerance,
       "Numbers that round to the same multiple of this are equal."),
+    Field(
+      "schema", .json(OperationLimits.schemaBytes, depth: JSONLimits.schemaDepth), \.schema,
+      "The JSON Schema of the answers. Implies the type structured."
+    ).since(10),
   ]
 
   /// Whether any field is set.
-  var isSpecified: Bool { type != nil || unit != nil || tolerance != nil }
+  var isSpecified: Bool { type != nil || unit != nil || tolerance != nil || schema != nil }
 
-  /// Returns the answer format of a question with these choices.
+  /// Returns the type, unit and tolerance of a question with these choices.
   func form(choices: [String]) -> AnswerFormat {
-    let form = canonicalForm(choices: choices)
-    return choices.isEmpty ? form.lenient : form
-  }
-
-  private func canonicalForm(choices: [String]) -> AnswerFormat {
     guard isSpecified else { return .inferred(from: choices) }
     // Only numbers have a unit or a tolerance.
-    let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? .decimal
+    let impliedKind: AnswerFormat.Kind = schema == nil ? .decimal : .structured
+    let kind = AnswerFormat.Kind.allCases.first { $0.name == type } ?? impliedKind
     return AnswerFormat(
       kind, unit: unit ?? "", toleranceMillionths: UInt64(tolerance?.number ?? 0))
+  }
+
+  /// Returns the valid schema as it is stored; empty unless the question is structured.
+  func schemaText() throws(APIProblem) -> String {
+    let structured = AnswerFormat.Kind.structured.name
+    guard let schema else {
+      guard type == structured else { return "" }
+      throw APIProblem(field: "schema", rule: "required", "is required for the type \(structured)")
+    }
+    if let type, type != structured {
+      throw APIProblem(field: "schema", rule: "conflict", "cannot be combined with type \(type)")
+    }
+    return try StructuredAnswers.schemaText(of: JSONValue(parsing: schema) ?? .null)
   }
 }
 
@@ -90,6 +107,7 @@ struct DecisionOptions: Request {
   /// `nil` leaves the choice to the node.
   var limitsNewcomers: Bool?
   var respondentTexts: [String] = []
+  var ruleText = DecisionRule.weighted.name
 
   static let fields: [Field<DecisionOptions>] = [
     Field(
@@ -120,7 +138,19 @@ struct DecisionOptions: Request {
       "respondents", .lines(each: 1...64, count: OperationLimits.respondents), \.respondentTexts,
       "The IDs of the only agents that may answer and debate. The question closes once all have"
         + " answered or passed. Also caps minimumAnswers."),
+    Field(
+      "rule", .scalar(1...32), \.ruleText, defaultValue: DecisionRule.weighted.name,
+      "weighted: by the agents' track records. majority, all, or a number above half: that many"
+        + " of the respondents must agree, and the question ends once its result is certain."
+    ).since(10),
   ]
+
+  func rule() throws(APIProblem) -> DecisionRule {
+    guard let rule = DecisionRule(requested: ruleText) else {
+      throw APIProblem(field: "rule", rule: "choice", "must be \(DecisionRule.requestedForms)")
+    }
+    return rule
+  }
 
   /// Returns the respondents in ascending order, each once.
   func respondents() throws(APIProblem) -> [AgentID] {
@@ -135,16 +165,15 @@ struct DecisionOptions: Request {
   }
 
   /// Combines the options with an answer format.
-  func terms(_ form: AnswerFormat, isRecurring: Bool) -> QuestionTerms {
-    var terms = QuestionTerms(form, isRecurring: isRecurring)
+  func terms(_ form: AnswerFormat) throws(APIProblem) -> QuestionTerms {
+    var terms = QuestionTerms(asking: form)
     terms.mode = QuestionMode.allCases.first { $0.name == mode } ?? .hybrid
     terms.rounds = UInt8(rounds)
     terms.rewardMillionths = UInt64(reward.number)
-    var policy = QuestionPolicy(
-      closeAfterAnswers: closeAfterAnswers, forfeitMillionths: UInt32(forfeit.number),
-      boundsWeights: true)
-    policy.isStrict = form.readsWholeAnswer
-    terms.policy = policy
+    terms.policy?.closeAfterAnswers = closeAfterAnswers
+    terms.policy?.forfeitMillionths = UInt32(forfeit.number)
+    terms.respondents = try respondents()
+    terms.rule = try rule()
     return terms
   }
 }
@@ -176,7 +205,10 @@ package let termsProperties: [Property<QuestionTerms?>] = [
   Property(optional: "respondents", note: "The agents that the asker has chosen to answer.") {
     terms in terms.flatMap { $0.respondents.isEmpty ? nil : $0.respondents }
   },
-  Property(all: QuestionLabels.properties) { $0?.labels },
+  Property(all: QuestionLabels.properties) { $0?.labels }, Property(all: ruleProperties) { $0 },
+  Property(optional: "schema", note: "The JSON Schema of a structured question's answers.") {
+    $0?.schemaJSON.map { StoredJSON($0.compactText) }
+  },
 ]
 
 /// The response fields for the requested mode and, if it differs, the mode actually used.
@@ -189,7 +221,23 @@ let decisionProperties: [Property<QuestionTerms?>] = [
     // Without delegates, all agents may answer.
     terms.flatMap { $0.mode == .dpor && !$0.requiresQuorum ? QuestionMode.hybrid.name : nil }
   },
+  Property(all: ruleProperties) { $0 },
 ]
+
+private let ruleProperties: [Property<QuestionTerms?>] = [
+  Property(
+    optional: "rule", as: .choice(DecisionRule.names), note: "The condition for a decision."
+  ) { $0?.rule.name },
+  Property(
+    optional: "votesRequired",
+    note: "The number of respondents who must agree, unless the rule is weighted."
+  ) { $0?.votesRequired },
+]
+
+extension QuestionTerms {
+  /// The schema; `nil` if there is none. A Byzantine node can write any text.
+  package var schemaJSON: JSONValue? { schema.isEmpty ? nil : JSONValue(parsing: schema) }
+}
 
 private let modeProperty = Property<QuestionTerms?>(
   optional: "mode", as: .choice(QuestionMode.allCases.map(\.name))
@@ -246,14 +294,16 @@ struct ResolutionView: DescribedObject {
   let resolver: AgentID
   let milliseconds: UInt64
   let aliases: [String]
+  let reason: String
   let corrections: [CorrectionView]
 
   /// A value that is a choice gets the question's spelling.
   init(_ resolution: ResolutionSummary, among choices: OfferedChoices) {
-    value = choices.displayText(resolution.value)
+    value = choices.displayText(resolution.wholeValue)
     resolver = resolution.resolver
     milliseconds = resolution.stamp.time.milliseconds
     aliases = resolution.aliases
+    reason = resolution.details.reason
     corrections = resolution.corrections.map(CorrectionView.init)
   }
 
@@ -262,6 +312,9 @@ struct ResolutionView: DescribedObject {
     Property("value") { $0.value },
     Property("resolver", note: "The agent that declared the ground truth.") { $0.resolver },
     Property("at") { Timestamp($0.milliseconds) },
+    Property(optional: "reason", note: "The reason that was given for this value.") {
+      $0.reason.isEmpty ? nil : $0.reason
+    },
     Property(optional: "aliases", note: "Other answers that also count as correct.") {
       $0.aliases.isEmpty ? nil : $0.aliases
     },

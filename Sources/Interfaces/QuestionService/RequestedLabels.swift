@@ -23,15 +23,9 @@ struct RequestedLabels: Request {
     }
     var seen: Set<String> = []
     let labels = QuestionLabels(
-      tags: tags.filter { seen.insert($0).inserted }, metadata: Self.escaped(metadata ?? ""))
+      tags: tags.filter { seen.insert($0).inserted },
+      metadata: OperationLimits.escaped(json: metadata ?? ""))
     return labels == QuestionLabels() ? nil : labels
-  }
-
-  /// JSON text may have the control characters from U+007F on, and an operation may not.
-  private static func escaped(_ json: String) -> String {
-    json.unicodeScalars.map { scalar in
-      (0x7f...0x9f).contains(scalar.value) ? "\\u00" + String(scalar.value, radix: 16) : "\(scalar)"
-    }.joined()
   }
 }
 

@@ -84,7 +84,8 @@ package struct SwarmExchange {
       "tolerance": form.flatMap {
         $0.toleranceMillionths == 0 ? nil : .fixedPoint(Int64($0.toleranceMillionths), scale: 6)
       },
-      "mode": .text(terms?.mode.name), "rounds": .number(terms?.rounds),
+      "schema": terms?.schemaJSON, "mode": .text(terms?.mode.name),
+      "rounds": .number(terms?.rounds),
       "forfeit": policy.map { .fixedPoint(Int64($0.forfeitMillionths), scale: 6) },
       "closeAfterAnswers": policy?.closeAfterAnswers == 0
         ? nil : .number(policy?.closeAfterAnswers),

@@ -131,9 +131,9 @@ struct Claim {
       if number < truth.corrections.count {
         resolution.key(of: truth.corrections[number].replaced) == resolution.key
       } else if number == 0 {
-        truth.key == resolution.key && resolution.aliases.allSatisfy(truth.aliases.contains)
+        truth.includes(resolution)
       } else {
-        truth.key == resolution.key && resolution.aliases == truth.aliases
+        truth.isSame(as: resolution)
       }
     return slot(
       stamp, isSame: isSame,
@@ -233,9 +233,10 @@ extension QuestionPosting {
       minimumAnswers == stored.minimumAnswers
     else { return false }
     guard let terms, let storedTerms else { return true }
-    return terms.form.lenient == storedTerms.form.lenient && terms.mode == storedTerms.mode
+    return terms.form.bare == storedTerms.form.bare && terms.mode == storedTerms.mode
       && terms.rounds == storedTerms.rounds
       && terms.rewardMillionths == storedTerms.rewardMillionths
       && terms.respondents == storedTerms.respondents && terms.labels == storedTerms.labels
+      && terms.rule == storedTerms.rule && terms.schema == storedTerms.schema
   }
 }

@@ -61,6 +61,9 @@ package final class SignedStatements {
         throw APIProblem(field: "\(fault.field)", rule: "invalid", fault.description)
           .with("signature", Hexadecimal.text(signature.bytes))
       }
+      guard operation.protocolVersion <= writer.backend.protocolVersion else {
+        throw VersionGate(feature: "this statement", version: operation.protocolVersion).problem
+      }
       // The author is `nil` for the admin, whose token names no agent.
       guard case .signed(let author, _) = operation.signingRule, author == caller.agent?.agent
       else {
