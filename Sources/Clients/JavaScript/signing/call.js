@@ -9,7 +9,7 @@ import { verify } from "./proofs.js";
 import { Reads, verifiedQuestion } from "./reads.js";
 import { digest, find, verifyOperationReceipt, verifyRecordReceipt } from "./receipts.js";
 import * as statements from "./statements.js";
-import { choice, keyed, present, prose, scalar, without } from "./statements.js";
+import { keyed, present, prose, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
 import { acceptedKeys } from "./truths.js";
 import { decode, encode, envelope, littleEndian, questionTags, subjectId, uuid, write, zeroId } from "./wire.js";
@@ -122,9 +122,10 @@ export class SignedCall extends Reads {
   /** @param {Fields} receipt @param {string} kind @param {string} subject */
   async #verifiedReceipt(receipt, kind, subject) {
     const { path, query } = this.#request;
-    const wantsVerdict = kind === "question" || String(query?.format) === "2" || path.includes("format=2");
+    const wanted = String(query?.format ?? new URLSearchParams(path.split("?")[1]).get("format"));
     if (kind === "operation") await verifyOperationReceipt(receipt, this.key, subject);
-    else if (wantsVerdict) await this.verifiedVerdict(receipt, kind, subject);
+    else if (kind === "question" && wanted === "decision") await this.verifiedDecision(receipt, subject);
+    else if (kind === "question" || wanted === "2") await this.verifiedVerdict(receipt, kind, subject);
     else await verifyRecordReceipt(receipt, this.key, subject);
     return receipt;
   }
@@ -255,19 +256,11 @@ export class SignedCall extends Reads {
       return { ...statements.answer(body, fields), tag, slot, salt: await this.#salt(slot) };
     }
     if (action === "resolve") {
-      if (body.correctAgents?.length > 0) {
-        throw new TypeError("correctAgents cannot be signed; list their answers as aliases");
-      }
-      const aliases = (body.aliases ?? []).map((/** @type {unknown} */ alias) => choice(fields, scalar(alias)));
-      const value = choice(fields, prose(body, "value", 0, 1_000));
-      if ("replaces" in body) {
-        // The ledger refuses a wrong number, and no verdict depends on a correction.
-        const count = view.resolution?.corrections?.length ?? 0;
-        const number = this.key.remember(`correction ${this.#request.key}`, count + 1);
-        const replaced = choice(fields, prose(body, "replaces", 0, 1_000));
-        return { ...fields, tag: 99, value, aliases, number, replaced };
-      }
-      return { ...fields, tag: aliases.length > 0 ? 33 : 26, value, aliases, slot: `truth-${view.id}` };
+      const truth = statements.truth(body, fields);
+      if (!("replaces" in body)) return { ...truth, slot: `truth-${view.id}` };
+      // The ledger refuses a wrong number, and no verdict depends on a correction.
+      const count = view.resolution?.corrections?.length ?? 0;
+      return { ...truth, number: this.key.remember(`correction ${this.#request.key}`, count + 1) };
     }
     const round = Number((body.round ??= view.round || 1));
     const slot = debateSlot(action, view.id, round);
@@ -284,7 +277,7 @@ export class SignedCall extends Reads {
   /** Returns the statement to send: with a journal, the first that any process had for the slot.
    * @param {Fields} fields */
   async #claim(fields) {
-    if (!this.#journal) return fields;
+    if (!this.#journal || !fields.slot) return fields;
     const { operation, body } = await this.#journal.claim(fields.slot, encode(fields), this.#body);
     this.#body = body;
     return { ...decode(operation, fields.tag), slot: fields.slot };
@@ -335,7 +328,6 @@ export class SignedCall extends Reads {
     const prompt = body.chat ?? { messages: [{ role: "user", content: body.text ?? null }] };
     for (const field of ["choices", "type"]) if (body[field]?.length > 0) prompt[field] = body[field];
     const kind = statements.requestKind(prompt);
-    const hasJSON = [statements.requestKinds.structured, statements.requestKinds.tools].includes(kind);
     const settings = await this.#currentComparison(name);
     const compare = body.compare ?? settings.compare.split("\n").filter(Boolean);
     // The rules are signed, so that no node can give the members different ones.
@@ -346,10 +338,10 @@ export class SignedCall extends Reads {
       strict: true,
     };
     const text = await this.#private({ ...prompt, swarm }, `prompt ${this.#request.key}`);
-    const fields = statements.shortForm({
+    const fields = {
       ...panel, ...statements.procedure(body, statements.graceUnder(body, panel)), ...text, tag: 43, agent: this.key.id,
       fingerprint: `${text.digest.slice(0, 24)}${statements.kindMarker}0${kind}`, context: await sha(encode(panel)),
-    }, panel.tag === 42 || hasJSON || prompt.tools?.length > 0);
+    };
     this.#body = without(body, "text", "chat");
     return this.#send({ ...fields, id: await subjectId(fields) });
   }
@@ -461,12 +453,12 @@ export class SignedCall extends Reads {
       const isCommitment = row?.[2] === blake("seal.v1", encode(fields)).slice(0, 32);
       return isCommitment || (row?.[3] === fields.value && row?.[4] === fields.content);
     }
-    if ([26, 33].includes(tag)) return (await this.row("resolution", id, agent))?.[3] === fields.value;
-    if (tag === 99) {
+    if ([99, 103].includes(tag) && "number" in fields) {
       // A correction changes the row of the first ground truth.
       const { resolver } = (await this.question(id)).resolution;
       return this.#hasEffect({ ...fields, tag: 26, agent: write("16", resolver) });
     }
+    if ([26, 33, 103].includes(tag)) return (await this.row("resolution", id, agent))?.[3] === fields.value;
     if ([29, 30, 31].includes(tag)) {
       const target = tag === 29 ? fields.answerOf : agent;
       const row = await this.row("debate_word", id, fields.round, tag - 28, agent, target);

@@ -1,14 +1,18 @@
 // @ts-check
 // The verification of responses.
 
+import { sortedJSON } from "./canonical.js";
+import { provenDecision } from "./decisions.js";
 import { SwarmOracleError } from "./error.js";
 import { verify } from "./proofs.js";
 import { digest, find, provenRow, verdictRow } from "./receipts.js";
-import { categories, label, modes, present, types, without } from "./statements.js";
+import { categories, decisionRules, label, modes, present, types, without } from "./statements.js";
 import { Testimony } from "./testimony.js";
-import { decode, encode, questionTags, subjectId, taskContext, uuid, write } from "./wire.js";
+import { decode, encode, questionTags, subjectId, taskContext, uuid, votesRequired, write } from "./wire.js";
 
 const verdictFields = ["conclusive", "supporters", "electorate", "verdict"];
+// The errors of a node that has no receipt of a decision: its texts are gone, or the node is of an earlier release.
+const withoutDecision = ["question-expired", "erased", "invalid"];
 
 /** @typedef {import("./wire.js").Fields} Fields */
 /** A client's nodes, as one call uses them.
@@ -38,16 +42,23 @@ export async function verifiedQuestion(view) {
     category: categories[posting.category - 1], type: types[posting.type - 1], unit: posting.unit || undefined,
     deadline: new Date(Math.min(Number(posting.deadline), deadlineMax)).toISOString(),
     tolerance: Number(posting.tolerance) / 1e6 || undefined, reward: Number(posting.reward) / 1e6,
-    forfeit: Number(posting.forfeit) / 1e6, respondents: posting.respondents?.map(uuid),
-    tags: posting.tags ? posting.tags.split("\n") : undefined, metadata: metadataOf(posting),
+    forfeit: Number(posting.forfeit) / 1e6, tags: posting.tags ? posting.tags.split("\n") : undefined,
+    metadata: signedJSON(posting.metadata), schema: signedJSON(posting.schema), ...juryOf(posting),
   };
 }
 
-/** An asker can sign any text, which must not make its question unreadable.
+/** Returns who decides a question, and by which rule.
  * @param {Fields} posting */
-function metadataOf({ metadata }) {
+function juryOf(posting) {
+  const respondents = posting.respondents.length > 0 ? posting.respondents.map(uuid) : undefined;
+  return { respondents, rule: decisionRules[posting.rule], votesRequired: votesRequired(posting) };
+}
+
+/** An asker can sign any text, which must not make its question unreadable.
+ * @param {string} text */
+function signedJSON(text) {
   try {
-    return metadata ? JSON.parse(metadata) : undefined;
+    return text ? JSON.parse(text) : undefined;
   } catch {
     return undefined;
   }
@@ -199,12 +210,15 @@ export class Reads {
     const question = await verifiedQuestion(view);
     if (view.outcome == null) return question;
     const proven = view.settled === true ? await this.outcome(view, write("16", view.id)) : {};
-    const { resolution = null, answer = null, winner: leading = null } = proven;
-    return { ...question, resolution, outcome: { ...view.outcome, answer, leading } };
+    const { resolution = null, answer = null, winner: leading = null, value = null, decidedBy = null } = proven;
+    return { ...question, resolution, outcome: { ...view.outcome, answer, leading, value, decidedBy } };
   }
 
-  /** @param {Fields} view @param {string} subject @returns {Promise<Fields>} */
-  async outcome(view, subject) {
+  /** @param {Fields} claims @param {string} subject @returns {Promise<Fields>} */
+  async outcome(claims, subject) {
+    const undecided = { value: null, decidedBy: null, winnerValue: null };
+    /** @type {Fields} */
+    const view = { ...without(claims, "fields", "rule", "votesRequired"), ...undecided };
     if (view.settled !== true) {
       this.suspectWithholding();
       const phase = ["OPENING", "DEBATING"].includes(view.phase) ? view.phase : "OPEN";
@@ -216,13 +230,42 @@ export class Reads {
     const consensus = proven.conclusive && proven.phase !== "CLOSED" ? winner : null;
     if (view.resolution) {
       const row = await this.row("resolution", subject, write("16", view.resolution.resolver));
-      if (row) Object.assign(proven, { phase: "VERIFIED", resolution: { ...view.resolution, value: row[3].trim() } });
+      const claim = without(view.resolution, "reason");
+      if (row) Object.assign(proven, { phase: "VERIFIED", resolution: { ...claim, value: row[3].trim() } });
     }
     const { statement } = proven.verdict;
-    const respondents = statement && decode(statement, ...questionTags).respondents;
-    if (respondents) proven.respondents = respondents.map(uuid);
+    if (statement) Object.assign(proven, present(juryOf(decode(statement, ...questionTags))));
     const truth = proven.resolution?.value;
-    return { ...without(view, "respondents"), resolution: null, ...proven, winner, answer: truth ?? consensus };
+    const result = { ...without(view, "respondents"), resolution: null, ...proven, winner, answer: truth ?? consensus };
+    return statement && result.answer !== null ? this.#withDecision(result, subject) : result;
+  }
+
+  /** Adds the typed value to a proven outcome that has an answer.
+   * @param {Fields} outcome @param {string} subject */
+  async #withDecision(outcome, subject) {
+    let receipt;
+    try {
+      receipt = await this.evidence(`/v1/questions/${uuid(subject)}/receipt`, { format: "decision" });
+    } catch (error) {
+      if (!(error instanceof SwarmOracleError && withoutDecision.includes(error.kind))) throw error;
+      this.#isIncomplete = true;
+      return outcome;
+    }
+    const { value, agentsValue, groundTruth } = await this.verifiedDecision(receipt, subject);
+    verify(groundTruth || !outcome.resolution, "the receipt has the outcome's ground truth");
+    if (value === null) return outcome;
+    if (groundTruth?.reason && outcome.resolution) outcome.resolution.reason = groundTruth.reason;
+    const winnerValue = outcome.conclusive ? agentsValue : null;
+    const decidedBy = sortedJSON(winnerValue) === sortedJSON(value) ? "agents" : "resolver";
+    // The ground truth may be newer than the outcome.
+    return { ...outcome, answer: groundTruth?.text ?? outcome.answer, value, decidedBy, winnerValue };
+  }
+
+  /** @param {Fields} receipt @param {string} subject */
+  async verifiedDecision(receipt, subject) {
+    const decision = await provenDecision(receipt, this.key);
+    verify(decision.question === uuid(subject), "the receipt is of this question");
+    return decision;
   }
 
   /** @param {Fields} view @param {string} subject */

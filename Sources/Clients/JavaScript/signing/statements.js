@@ -1,11 +1,11 @@
 // @ts-check
 // The operations for the bodies of requests. Nothing here comes from a node unverified.
 
-import { sortedJSON } from "./canonical.js";
+import { parsedExactly, sortedJSON } from "./canonical.js";
 import { closedFields } from "./closed-fields.js";
 import { blake, utf8 } from "./crypto.js";
 import { comparedFields, imitationKey } from "./draft-keys.js";
-import { write, zeroId } from "./wire.js";
+import { askTag, atLeast, structuredTypes, votesRequired, write, zeroId } from "./wire.js";
 
 /** @typedef {import("./wire.js").Fields} Fields */
 
@@ -18,9 +18,18 @@ const fieldsMax = 65;
 const fieldHashDigits = 8;
 export const categories = ["factual", "predictive", "analytical", "creative"];
 export const modes = ["hybrid", "bft", "dpor"];
+/** The type of each form, from code 1 on. The forms of a pass and a failure are exact. */
 export const types = [
-  "choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", ...lenient, ...lenient,
+  "choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", ...lenient, ...lenient, "exact", "exact",
+  "structured", "boolean", "integer", "decimal", "structured",
 ];
+export const decisionRules = ["weighted", "majority", "all", "atLeast"];
+/** The forms of a question without choices, where they are not the first of their type.
+ * @type {Record<string, number>} */
+const openForms = { short: 15, free: 16, boolean: 20, integer: 21, decimal: 22 };
+const pass = { type: 17, unit: "", tolerance: 0, value: "", content: "The agent passed." };
+const failure = { ...pass, type: 18, content: "The agent failed." };
+const structuredBytesMax = 8_192;
 
 /** @param {number} position */
 export function label(position) {
@@ -66,6 +75,37 @@ export function choice({ choices }, value) {
   throw new RangeError(`value must be exactly one of the question's choices: ${JSON.stringify(choices)}`);
 }
 
+/** Escapes the control characters that JSON may have, and an operation may not.
+ * @param {string} json */
+function escaped(json) {
+  return json.replace(/[\x7f-\x9f]/g, (control) => `\\u00${control.charCodeAt(0).toString(16)}`);
+}
+
+/** Returns the canonical JSON of an object or an array, or of a text that has one.
+ * @param {unknown} value @param {string} name */
+function structured(value, name) {
+  // As in a request, `toJSON` applies and undefined members are dropped.
+  const document = parsedExactly(typeof value === "string" ? value : JSON.stringify(value));
+  if (typeof document !== "object" || document === null) throw new TypeError(`${name} must be a JSON object or array`);
+  const text = escaped(sortedJSON(document));
+  if (utf8(text).length / 2 > structuredBytesMax) {
+    throw new RangeError(`${name} must have at most ${structuredBytesMax} bytes`);
+  }
+  return text;
+}
+
+/** @param {Fields} body @param {string} name @param {Fields} question */
+function truthValue(body, name, question) {
+  if (structuredTypes.includes(question.type)) return structured(body[name], name);
+  return choice(question, prose(body, name, 0, 1_000));
+}
+
+/** Returns a wording without case, punctuation and spacing.
+ * @param {string} text */
+function folded(text) {
+  return [...text.replace(/[\p{P}\p{Z}\p{Cc}]/gu, "")].map((character) => character.toLowerCase()).join("");
+}
+
 /** @param {Fields} prompt @param {string} text */
 export function keyed(prompt, text) {
   return blake("value.v1", write("16", prompt.salt), utf8(text)).slice(0, 32);
@@ -86,29 +126,44 @@ export function registration(body, identity) {
 
 /** @param {Fields} body @param {number} now @returns {Fields} */
 export function question(body, now) {
-  const { closeAfterAnswers = 0, minimumAnswers = 3, rounds = 0, limitNewcomers = false } = body;
+  const { closeAfterAnswers = 0, minimumAnswers, rounds = 0, limitNewcomers = false } = body;
   const choices = (body.choices ?? []).map(scalar);
-  let type = code(body, "type", types, "unit" in body || "tolerance" in body ? 4 : choices.length > 0 ? 1 : 6);
-  if (choices.length === 0) type = types.lastIndexOf(types[type - 1]) + 1;
-  const respondents = respondentsOf(body);
-  const { tags, metadata } = labelsOf(body);
+  const terms = { ...decisionRule(body), respondents: respondentsOf(body) };
+  const votes = votesRequired(terms);
+  const capped = Math.min(minimumAnswers ?? 3, closeAfterAnswers || 1e6, terms.respondents.length || 1e6);
   return {
-    tag: (tags || metadata ? 97 : 46) + Number(respondents.length > 0), respondents, tags, metadata,
-    text: prose(body, "text", 10, textMax),
-    type, unit: prose(body, "unit"), mode: code(body, "mode", modes), recurring: 0, rounds, delegates: [],
+    ...terms, ...labelsOf(body), tag: askTag, text: prose(body, "text", 10, textMax), type: formCode(body),
+    schema: escaped(JSON.stringify(body.schema) ?? ""), unit: prose(body, "unit"), mode: code(body, "mode", modes),
     tolerance: scaled(body, "tolerance"), reward: scaled(body, "reward"), forfeit: scaled(body, "forfeit"),
-    closeAfterAnswers, limitNewcomers, category: code(body, "category", categories),
+    rounds, closeAfterAnswers, limitNewcomers, category: code(body, "category", categories), choices,
     deadline: "deadline" in body ? Date.parse(body.deadline) : now + scaled(body, "deadlineSeconds", 3_600_000, 3),
-    minimumAnswers: Math.min(minimumAnswers, closeAfterAnswers || 1e6, respondents.length || 1e6), choices,
+    minimumAnswers: votes === undefined ? capped : minimumAnswers ?? Math.max(votes, 1),
   };
 }
 
 /** @param {Fields} body */
+function formCode(body) {
+  const hasChoices = body.choices?.length > 0;
+  let implied = hasChoices ? "choice" : "short";
+  if ("unit" in body || "tolerance" in body) implied = "decimal";
+  if ("schema" in body) implied = "structured";
+  const first = code(body, "type", types, types.indexOf(implied) + 1);
+  return hasChoices ? first : openForms[types[first - 1]] ?? first;
+}
+
+/** @param {Fields} body */
+function decisionRule({ rule = "weighted" }) {
+  const votes = /^\d+$/.test(rule) ? Number(rule) : 0;
+  if (votes >= 1 && votes <= respondentsMax) return { rule: atLeast, votes };
+  if (!decisionRules.slice(0, atLeast).includes(rule)) {
+    throw new RangeError("rule must be weighted, majority, all, or the number of respondents who must agree");
+  }
+  return { rule: decisionRules.indexOf(rule) };
+}
+
+/** @param {Fields} body */
 function labelsOf({ tags = [], metadata }) {
-  // JSON may have these control characters, and an operation may not.
-  const escaped = (/** @type {string} */ control) => `\\u00${control.charCodeAt(0).toString(16)}`;
-  const text = (JSON.stringify(metadata) ?? "").replace(/[\x7f-\x9f]/g, escaped);
-  return { tags: [...new Set(tags.map(trim))].join("\n"), metadata: text };
+  return { tags: [...new Set(tags.map(trim))].join("\n"), metadata: escaped(JSON.stringify(metadata) ?? "") };
 }
 
 /** Returns the distinct respondents in ascending order, as the ledger requires.
@@ -124,17 +179,36 @@ function respondentsOf({ respondents, mode }) {
 
 /** @param {Fields} body @param {Fields} question */
 export function answer(body, question) {
-  const [given, content] = [prose(body, "value", 0, 200), prose(body, "content", 10, 1_000)];
-  if (!body.pass === !(given || content)) {
-    throw new TypeError("an answer has a value or content, and a pass has neither");
+  const hasAnswer = ["value", "content"].some((name) => prose(body, name, 0, textMax));
+  const isFailure = "failure" in body;
+  if ([hasAnswer, body.pass, isFailure].filter(Boolean).length !== 1) {
+    throw new TypeError("give exactly one of: a value or content, pass, failure");
   }
   const confidence = scaled(body, "confidence", 500_000);
   if (confidence > 1e6) throw new RangeError("confidence must be from 0 to 1");
-  const reasoning = prose(body, "reasoning", 20, textMax) || "No reasons were given.";
+  const reasoning = prose(body, isFailure ? "failure" : "reasoning", 20, textMax) || "No reasons were given.";
   const fields = { ...question, reasoning, confidence, stake: scaled(body, "stake") };
-  if (body.pass) return { ...fields, type: 17, unit: "", tolerance: 0, value: "", content: "The agent passed." };
+  if (!hasAnswer) return { ...fields, ...(isFailure ? failure : pass) };
+  if (structuredTypes.includes(question.type)) {
+    const value = structured(body.value ?? body.content, "value");
+    return { ...fields, value, content: prose({ value }, "value", 10, structuredBytesMax) };
+  }
+  const [given, content] = [prose(body, "value", 0, 200), prose(body, "content", 10, 1_000)];
   const value = choice(question, given || ([...trim(content)].length < 10 ? trim(content) : ""));
   return { ...fields, value, content: content || `The answer is ${value}.` };
+}
+
+/** Returns the statement that declares a ground truth, or the one that corrects it without its number.
+ * @param {Fields} body @param {Fields} question @returns {Fields} */
+export function truth(body, question) {
+  if (body.correctAgents?.length > 0) {
+    throw new TypeError("correctAgents cannot be signed; list their answers as aliases");
+  }
+  const aliases = (body.aliases ?? []).map((/** @type {unknown} */ alias) => choice(question, scalar(alias)));
+  const fields = { ...question, value: truthValue(body, "value", question), aliases, reason: prose(body, "reason") };
+  const declaration = { tag: aliases.length > 0 ? 33 : 26 };
+  const rest = "replaces" in body ? { tag: 99, replaced: truthValue(body, "replaces", question) } : declaration;
+  return { ...fields, ...rest, tag: fields.reason ? 103 : rest.tag };
 }
 
 /** Returns the settings that a request to a panel can override.
@@ -152,11 +226,10 @@ const policy = [
   "draftUsage",
 ];
 
-/** Turns operations 42 to 44 into 38 to 40 where those suffice, as a node does.
+/** Turns operations 42 and 44 into 38 and 40 where those suffice, as a node does.
  * @param {Fields} fields @returns {Fields} */
 export function shortForm(fields, needsOptions = false) {
-  const isAdaptiveRequest = fields.tag === 43 && rules[fields.rule - 1] === "adaptive";
-  const isLong = needsOptions || isAdaptiveRequest || fields.parts > 4 || policy.some((name) => fields[name]);
+  const isLong = needsOptions || fields.parts > 4 || policy.some((name) => fields[name]);
   return isLong || fields.tag > 44 ? fields : { ...fields, tag: fields.tag - 4 };
 }
 
@@ -236,7 +309,7 @@ export function contribution(body, task) {
     ...(closed.length > 0 && { tag: 96, fields: hashes.join("") }),
     value: keyed(prompt, text.comparedAs || text.content),
     action: keyed(prompt, tools + unlabelled.join("")),
-    wording: keyed(prompt, sortedJSON(hasCalls ? toolCalls : text.content)),
+    wording: keyed(prompt, hasCalls ? sortedJSON(toolCalls) : folded(text.content)),
   };
   return [{ ...fields, ...keys, kind: hasCalls ? 3 : value || compared.comparedAs ? 1 : 2 }, text];
 }

@@ -6,12 +6,25 @@ import { blake, bytesOf, hex, sha, utf8 } from "./crypto.js";
 /** @typedef {Record<string, any>} Fields */
 
 export const zeroId = "00".repeat(16);
-export const questionTags = [32, 46, 47, 97, 98];
+export const askTag = 102;
+// The others are those of stored questions.
+export const questionTags = [32, 46, 47, 97, 98, askTag];
+export const structuredTypes = [19, 23];
+export const atLeast = 3;
 
 const form = "type:u8 unit:text tolerance:var";
 const answer = `id:16 agent:16 ${form} value:text content:text reasoning:text confidence:var stake:var`;
 const terms = `id:16 agent:16 ${form} mode:u8 rounds:u8 reward:var recurring:u8 delegates:*16 closeAfterAnswers:var`;
 const question = "text:text category:u8 deadline:var minimumAnswers:var choices:*text";
+const askOptions = "choices:*text mode:u8 rounds:u8 reward:var recurring:flag delegates:*16 closeAfterAnswers:var" +
+  " forfeit:var limitNewcomers:flag respondents:*16 tags:text metadata:text rule:u8 votes:var schema:text";
+/** In the order of their bits. A bit is set exactly if its field is not the default.
+ * @type {Fields} */
+const askDefaults = {
+  choices: [], mode: 1, rounds: 0, reward: 0, recurring: 0, delegates: [], closeAfterAnswers: 0, forfeit: 0,
+  limitNewcomers: 0, respondents: [], tags: "", metadata: "", rule: 0, schema: "",
+};
+const correction = "number:u8 replaced:text declaration:51";
 const procedure = "rule:u8 rounds:u8 seconds:var";
 const options = "graceSeconds:var minConfidence:var askEveryone:u8";
 const panel = `panel:text agent:16 space:16 members:*16 askers:*16 minimumAnswers:u8 ${procedure}`;
@@ -19,7 +32,7 @@ const policy = `${options} samplePercent:u8 textSeconds:var heartbeatNodes:u8 ca
 const truth = "agent:16 value:16 digest:32 parts:u8 witness:bytes";
 const consult = `id:16 agent:16 panel:text space:16 ${procedure} digest:32 parts:u8 fingerprint:16`;
 const step = "id:16 agent:16 step:u8 kind:u8 value:16 scores:*u8 digest:32 parts:u8 inputTokens:var outputTokens:var";
-/** A number is that many bytes, * a list, and ? an optional value.
+/** A number is that many bytes, * a list, and ? an optional value. A flag has only its bit in a bitmap.
  * @type {Record<number, string>} */
 const layouts = {
   1: "agent:16 name:text description:text platform:text specialties:*u8 capabilities:u8 tokenDigest:32",
@@ -50,12 +63,15 @@ const layouts = {
   96: `${step} action:16 wording:16 fields:bytes`,
   97: `${terms} forfeit:var limitNewcomers:u8 tags:text metadata:text ${question}`,
   98: `${terms} forfeit:var limitNewcomers:u8 respondents:*16 tags:text metadata:text ${question}`,
-  99: `id:16 agent:16 ${form} value:text aliases:?*text number:u8 replaced:text declaration:51`,
+  99: `id:16 agent:16 ${form} value:text aliases:?*text ${correction}`,
+  102: `id:16 agent:16 bitmap:var ${form} text:text category:u8 deadline:var minimumAnswers:var ${askOptions}`,
+  103: `id:16 agent:16 ${form} value:text aliases:?*text reason:text content:text corrects:u8 ${correction}`,
 };
 
 /** Encodes one field, or throws.
  * @param {string} kind @param {any} value @returns {string} */
 export function write(kind, value) {
+  if (kind === "flag") return "";
   if (kind[0] === "?") return value == null ? "00" : `01${write(kind.slice(1), value)}`;
   if (kind[0] === "*") {
     if (!Array.isArray(value)) throw new TypeError(`${value} is not a list`);
@@ -107,6 +123,8 @@ export class Reader {
   /** Decodes one field. An integer that a number cannot hold exactly is a BigInt.
    * @param {string} kind @returns {any} */
   read(kind) {
+    if (kind === "flag") return 1;
+    if (kind[0] === "?") return this.read("u8") ? this.read(kind.slice(1)) : null;
     if (kind === "u8") return parseInt(this.read("1"), 16);
     if (kind === "var") return this.#variable();
     const size = Number(kind) || Number(this.#variable());
@@ -127,26 +145,64 @@ export class Reader {
   }
 }
 
+/** Whether an operation has a field of its layout, given the fields before it.
+ * @param {string} name @param {Fields} fields */
+function isPresent(name, fields) {
+  if ([40, 44, 96].includes(fields.tag)) {
+    // Only a draft has a value, and only a ballot has scores.
+    if (name === "value") return fields.kind <= 3;
+    if (name === "scores") return fields.kind === 4;
+  } else if (fields.tag === askTag) {
+    if (name === "votes") return fields.rule === atLeast;
+    if (name in askDefaults) return (fields.bitmap & (1 << Object.keys(askDefaults).indexOf(name))) !== 0;
+  } else if (fields.tag === 103) {
+    if (name === "content") return structuredTypes.includes(fields.type);
+    if (["number", "replaced", "declaration"].includes(name)) return Boolean(fields.corrects);
+  }
+  return true;
+}
+
+/** @param {Fields} question */
+function bitmapOf(question) {
+  const isSet = Object.entries(askDefaults).map(([name, fallback]) => {
+    return typeof fallback === "number" ? Number(question[name]) !== fallback : question[name].length > 0;
+  });
+  return isSet.reduce((bitmap, isOn, bit) => bitmap | (Number(isOn) << bit), 0);
+}
+
 /** @param {Fields} fields */
 export function encode(fields) {
-  if (fields.tag === 99) {
-    // The node fills in who declared the first ground truth, and when.
-    fields = { ...fields, aliases: fields.aliases?.length > 0 ? fields.aliases : null, declaration: "00".repeat(51) };
+  if (fields.tag === askTag) {
+    fields = { ...askDefaults, ...fields };
+    fields.bitmap = bitmapOf(fields);
   }
-  /** Only a draft has a value, and only a ballot has scores.
-   * @type {Fields} */
-  const absent = [40, 44, 96].includes(fields.tag) ? { value: fields.kind > 3, scores: fields.kind !== 4 } : {};
-  const parts = layoutOf(fields.tag).map(([name, kind]) => (absent[name] ? "" : write(kind, fields[name])));
+  if ([99, 103].includes(fields.tag)) {
+    const aliases = fields.aliases?.length > 0 ? fields.aliases : null;
+    // The node fills in who declared the first ground truth, and when.
+    fields = { content: "", ...fields, aliases, corrects: "number" in fields, declaration: "00".repeat(51) };
+  }
+  const parts = layoutOf(fields.tag).map(([name, kind]) => (isPresent(name, fields) ? write(kind, fields[name]) : ""));
   return write("u8", fields.tag) + parts.join("");
 }
 
-/** Decodes an operation that has one of the tags.
+/** Decodes an operation that has one of the tags. A question has the defaults of the fields that it lacks.
  * @param {string} data @param {number[]} tags @returns {Fields} */
 export function decode(data, ...tags) {
   const reader = new Reader(data);
   const tag = reader.read("u8");
   if (!tags.includes(tag)) throw new RangeError("it is another operation");
-  return { tag, ...Object.fromEntries(layoutOf(tag).map(([name, kind]) => [name, reader.read(kind)])) };
+  /** @type {Fields} */
+  const fields = { tag, ...(questionTags.includes(tag) ? structuredClone(askDefaults) : {}) };
+  for (const [name, kind] of layoutOf(tag)) {
+    if (isPresent(name, fields)) fields[name] = reader.read(kind);
+  }
+  return fields;
+}
+
+/** Returns the number of respondents who must agree; undefined if answers are weighted.
+ * @param {Fields} question @returns {number | undefined} */
+export function votesRequired({ rule, votes, respondents }) {
+  return [undefined, Math.floor(respondents.length / 2) + 1, respondents.length, votes][rule];
 }
 
 /** Returns the ID of a question or consultation.

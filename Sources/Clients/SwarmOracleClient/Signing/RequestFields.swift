@@ -10,8 +10,7 @@ extension JSONValue {
       .replacing(
         "\r", with: "\n"
       ).withoutPadding
-    return text.isEmpty
-      ? "" : text + String(repeating: " ", count: max(0, minimum - text.unicodeScalars.count))
+    return text.isEmpty ? "" : text.padded(to: minimum)
   }
 
   /// Returns whether a field is `true`.
@@ -44,6 +43,11 @@ extension JSONValue {
 }
 
 extension String {
+  /// Returns the text with enough trailing spaces to have `minimum` characters.
+  func padded(to minimum: Int) -> String {
+    self + String(repeating: " ", count: max(0, minimum - unicodeScalars.count))
+  }
+
   var withoutPadding: String {
     String(
       self[..<(lastIndex { !$0.isWhitespace }.map(index(after:)) ?? startIndex)].drop(

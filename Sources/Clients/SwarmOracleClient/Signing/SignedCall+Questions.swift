@@ -61,12 +61,9 @@ extension SignedCall {
     }
     posting.text = body.prose("text", minimum: OperationLimits.questionText.lowerBound)
     posting.category = try body.choice("category") ?? .factual
-    posting.terms = try terms(of: posting)
-    posting.minimumAnswers = try min(
-      body.number("minimumAnswers") ?? 3, body.number("closeAfterAnswers") ?? .max)
-    if let respondents = posting.terms?.respondents, !respondents.isEmpty {
-      posting.minimumAnswers = min(posting.minimumAnswers, UInt32(respondents.count))
-    }
+    let terms = try terms(of: posting)
+    posting.terms = terms
+    posting.minimumAnswers = try minimumAnswers(under: terms)
     let duration: Int64 = try body.number("deadlineSeconds", scale: 3) ?? 3_600_000
     posting.deadlineMilliseconds =
       body["deadline"]?.string.map { CalendarTime.milliseconds($0) ?? 0 }
@@ -110,27 +107,45 @@ extension SignedCall {
     ])
   }
 
+  private func minimumAnswers(under terms: QuestionTerms) throws -> UInt32 {
+    let given: UInt32? = try body.number("minimumAnswers")
+    if let votes = terms.votesRequired { return given ?? UInt32(max(votes, 1)) }
+    let limits = [terms.policy?.closeAfterAnswers ?? 0, UInt32(terms.respondents.count)]
+    return limits.filter { $0 > 0 }.reduce(given ?? 3, min)
+  }
+
+  private func rule() throws -> DecisionRule {
+    guard body.nonNull("rule") != nil else { return .weighted }
+    let text = body.prose("rule")
+    guard let rule = DecisionRule(requested: text) else {
+      throw APIRefusal(invalid: "rule must be \(DecisionRule.requestedForms)")
+    }
+    return rule
+  }
+
   private func terms(of posting: QuestionPosting) throws -> QuestionTerms {
-    let isTyped = ["type", "unit", "tolerance"].contains { body.nonNull($0) != nil }
+    let schema = body.nonNull("schema")
+    let isTyped = ["type", "unit", "tolerance", "schema"].contains { body.nonNull($0) != nil }
     let form =
       try isTyped
       ? AnswerFormat(
-        body.choice("type") ?? .decimal, unit: body.prose("unit"),
+        body.choice("type") ?? (schema == nil ? .decimal : .structured), unit: body.prose("unit"),
         toleranceMillionths: body.number("tolerance", scale: 6) ?? 0)
       : .inferred(from: posting.choices)
-    var terms = QuestionTerms(posting.choices.isEmpty ? form.lenient : form)
+    var terms = QuestionTerms(asking: posting.choices.isEmpty ? form.bare : form)
+    terms.schema = OperationLimits.escaped(json: schema?.compactText ?? "")
+    terms.rule = try rule()
     terms.mode = try body.choice("mode") ?? .hybrid
     terms.rounds = try body.number("rounds") ?? 0
     terms.rewardMillionths = try body.number("reward", scale: 6) ?? 0
-    terms.policy = try QuestionPolicy(
-      closeAfterAnswers: body.number("closeAfterAnswers") ?? 0,
-      forfeitMillionths: body.number("forfeit", scale: 6) ?? 0, boundsWeights: true)
+    terms.policy?.closeAfterAnswers = try body.number("closeAfterAnswers") ?? 0
+    terms.policy?.forfeitMillionths = try body.number("forfeit", scale: 6) ?? 0
     terms.policy?.limitsNewcomers = body.flag("limitNewcomers")
     terms.respondents = try respondents()
     var seen: Set<String> = []
     let labels = QuestionLabels(
       tags: body.texts("tags").filter { seen.insert($0).inserted },
-      metadata: body.nonNull("metadata")?.compactText ?? "")
+      metadata: OperationLimits.escaped(json: body.nonNull("metadata")?.compactText ?? ""))
     terms.labels = labels == QuestionLabels() ? nil : labels
     if terms.mode == .dpor,
       case .bytes(let ids)? = try failingOver({
@@ -175,16 +190,20 @@ extension SignedCall {
       let (posting, view) = try question(name.identifier())
       var truth = try Resolution(
         question: posting.question, resolver: author, form: posting.form,
-        value: posting.choice(body.prose("value")),
-        aliases: body.texts("aliases").map(posting.choice))
+        value: posting.statedValue(of: body.prose("value")),
+        aliases: body.texts("aliases").map(posting.statedValue))
+      truth.details.reason = body.prose("reason")
       guard body.nonNull("replaces") != nil else {
         let slot = StatementSlot.questionTruth(posting.question)
         return try write([Statement(operation: .resolve(truth), slot: slot)])
       }
       // The ledger refuses a wrong number, and no verdict depends on a correction.
       let count = view["resolution"]?["corrections"]?.array?.count ?? 0
-      truth.correction = try Resolution.Correction(
-        number: UInt8(clamping: count + 1), replacing: posting.choice(body.prose("replaces")))
+      // A stored value may be one that a new ground truth could not have.
+      let replaced =
+        (try? posting.statedValue(of: body.prose("replaces"))) ?? body.prose("replaces")
+      truth.correction = Resolution.Correction(
+        number: UInt8(clamping: count + 1), replacing: replaced)
       return try write([Statement(operation: .resolve(truth))])
     default: return nil
     }
@@ -209,31 +228,26 @@ extension SignedCall {
 
   private func posting(_ fields: JSONValue, to question: QuestionPosting) throws -> AnswerPosting {
     let isPass = fields.flag("pass")
-    let minimum = OperationLimits.content.lowerBound
-    var value = fields.prose("value")
-    var content = fields.prose("content", minimum: minimum)
-    let isEmpty = value.isEmpty && content.isEmpty
-    guard isPass == isEmpty else {
-      throw APIRefusal(invalid: "an answer has a value or content, and a pass has neither")
+    let isFailure = fields.nonNull("failure") != nil
+    let hasAnswer = !fields.prose("value").isEmpty || !fields.prose("content").isEmpty
+    guard [hasAnswer, isPass, isFailure].count(where: { $0 }) == 1 else {
+      throw APIRefusal(invalid: "give exactly one of: a value or content, pass, failure")
     }
-    if value.isEmpty, content.withoutPadding.unicodeScalars.count < minimum {
-      value = content.withoutPadding
-    }
-    if question.form?.kind != .exact,
-      let answer = ReplyText.untagged(value.isEmpty ? content : value),
-      OperationLimits.isValue(answer)
-    {
-      value = answer
-    }
-    if !isPass { value = try question.choice(value) }
-    if content.isEmpty { content = isPass ? "The agent passed." : "The answer is \(value)." }
-    let reasoning = fields.prose("reasoning", minimum: OperationLimits.reasoning.lowerBound)
-    return try AnswerPosting(
-      question: question.question, agent: author, form: isPass ? .pass : question.form,
-      value: value, content: content,
+    let reasoning = fields.prose(
+      isFailure ? "failure" : "reasoning", minimum: OperationLimits.reasoning.lowerBound)
+    var posting = try AnswerPosting(
+      question: question.question, agent: author, form: isPass ? .pass : .failure, value: "",
+      content: isPass ? "The agent passed." : "The agent failed.",
       reasoning: reasoning.isEmpty ? "No reasons were given." : reasoning,
       confidenceMillionths: fields.number("confidence", scale: 6) ?? 500_000,
       stakeMillionths: fields.number("stake", scale: 6) ?? 0)
+    guard hasAnswer else { return posting }
+    let wording = try question.wording(
+      value: fields.prose("value"), content: fields.prose("content"))
+    posting.form = question.form
+    posting.value = wording.value
+    posting.content = wording.content.padded(to: OperationLimits.content.lowerBound)
+    return posting
   }
 
   private func debate(_ kind: DebateMessageKind, on id: QuestionID) throws -> JSONValue {
@@ -283,14 +297,46 @@ extension SignedCall {
   }
 }
 
+/// The checks of a node, made before signing, since a refused statement still fills its slot.
 extension QuestionPosting {
-  /// Returns the choice that an answer names, if the question has any.
-  fileprivate func choice(_ answer: String) throws -> String {
-    guard !choices.isEmpty else { return answer }
-    guard let index = form?.choice(named: answer, among: choices) else {
-      throw APIRefusal(
-        invalid: "value must be one of the question's choices: " + choices.joined(separator: ", "))
+  private var needsBareValues: Bool { !choices.isEmpty || form?.bare.isBare ?? false }
+
+  /// Returns the value that a text states: its choice, its canonical JSON, or the text itself.
+  fileprivate func statedValue(of text: String) throws -> String {
+    guard let form else { return text }
+    let value = needsBareValues ? ReplyText.withoutEnclosingTags(text) : text
+    guard choices.isEmpty else {
+      let index =
+        form.choice(named: text, among: choices) ?? form.choice(named: value, among: choices)
+      guard let index else {
+        let list = choices.joined(separator: ", ")
+        throw APIRefusal(invalid: "value must be one of the question's choices: \(list)")
+      }
+      return choices[index]
     }
-    return choices[index]
+    if let fault = form.bare.fault(in: value) {
+      throw APIRefusal(invalid: OperationFault("value", .unreadable(fault)).description)
+    }
+    return form.kind == .structured ? OperationLimits.escaped(json: form.text(of: value)) : value
+  }
+
+  /// Returns the texts to store of an answer, one of which has the agent's own words.
+  fileprivate func wording(value: String, content: String) throws -> (
+    value: String, content: String
+  ) {
+    let words = value.isEmpty ? content : value
+    var stated = try statedValue(of: words)
+    if form?.kind == .structured { return (stated, stated) }
+    if !needsBareValues, form?.kind != .exact, let untagged = ReplyText.untagged(words),
+      OperationLimits.isValue(untagged)
+    {
+      stated = untagged
+    }
+    let isVerbatim = stated.utf8.elementsEqual(words.utf8)
+    guard !content.isEmpty else { return (stated, isVerbatim ? "The answer is \(stated)." : words) }
+    // Content that is not short is compared itself.
+    let isShort = content.unicodeScalars.count < OperationLimits.content.lowerBound
+    let needsValue = !value.isEmpty || isShort || !isVerbatim || !choices.isEmpty
+    return (needsValue ? stated : "", content)
   }
 }

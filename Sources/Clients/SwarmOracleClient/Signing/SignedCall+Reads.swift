@@ -3,6 +3,7 @@ internal import JSONText
 internal import Operations
 internal import PanelCore
 internal import Primitives
+internal import ProofFiles
 internal import Records
 internal import Wire
 
@@ -31,6 +32,8 @@ extension SignedCall {
       "forfeit": millionths(UInt64(terms.policy?.forfeitMillionths ?? 0)),
       "respondents": terms.respondents.isEmpty
         ? nil : .strings(terms.respondents.map(\.description)),
+      "schema": JSONValue(parsing: terms.schema), "rule": .string(terms.rule.name),
+      "votesRequired": terms.votesRequired.map { .number($0) },
     ])
   }
 
@@ -50,6 +53,7 @@ extension SignedCall {
       "resolution": proven["resolution"] ?? .null,
       "outcome": outcome.merging([
         "answer": proven["answer"] ?? .null, "leading": proven["winner"] ?? .null,
+        "value": proven["value"] ?? .null, "decidedBy": proven["decidedBy"] ?? .null,
       ]),
     ])
   }
@@ -88,7 +92,11 @@ extension SignedCall {
     }
   }
 
-  private func verified(outcome view: JSONValue, _ id: QuestionID) throws -> JSONValue {
+  private func verified(outcome claims: JSONValue, _ id: QuestionID) throws -> JSONValue {
+    let view = claims.merging([
+      "value": .null, "decidedBy": .null, "winnerValue": .null, "fields": nil, "rule": nil,
+      "votesRequired": nil,
+    ])
     guard view.flag("settled") else {
       // This node may be withholding the verdict.
       client.failOver()
@@ -104,7 +112,7 @@ extension SignedCall {
       guard let resolver = AgentID(text: claim.prose("resolver")),
         case .text(let value)? = try row(.resolution, .bytes(id.bytes), .bytes(resolver.bytes))?[3]
       else { return nil }
-      return claim.merging(["value": .string(value.withoutPadding)])
+      return claim.merging(["value": .string(value.withoutPadding), "reason": nil])
     }
     let verdict = receipt.verdict
     let respondents = receipt.question?.terms?.respondents ?? []
@@ -117,10 +125,41 @@ extension SignedCall {
       "conclusive": .bool(verdict.isConclusive), "verdict": json,
       "supporters": .number(verdict.supporters), "electorate": .number(verdict.electorate),
       "respondents": respondents.isEmpty ? nil : .strings(respondents.map(\.description)),
+      "rule": receipt.question?.terms.map { .string($0.rule.name) },
+      "votesRequired": receipt.question?.terms?.votesRequired.map { .number($0) },
     ])
     guard receipt.isWhole else { throw Incomplete(value: result) }
-    return result
+    return result.nonNull("answer") == nil ? result : try withDecision(result, id)
   }
+
+  /// Adds the typed value to a proven outcome that has an answer.
+  private func withDecision(_ outcome: JSONValue, _ id: QuestionID) throws -> JSONValue {
+    let json: JSONValue
+    do {
+      json = try evidence("/v1/questions/\(id)/receipt?format=decision")
+    } catch let refusal as APIRefusal where Self.withoutDecision.contains(refusal.kind) {
+      throw Incomplete(value: outcome)
+    }
+    let decision = try DecisionReceipt(json, trust).decision
+    let resolution = outcome.nonNull("resolution")
+    guard decision.question.id == id, resolution == nil || decision.groundTruth != nil else {
+      throw VerificationFailure("the receipt is of another decision")
+    }
+    guard let value = decision.value else { return outcome }
+    let agentsValue = outcome.flag("conclusive") ? decision.agentsAnswer.value : nil
+    // The ground truth may be newer than the outcome.
+    let answer = decision.groundTruth?.answer.text.map(JSONValue.string) ?? outcome["answer"]
+    return outcome.merging([
+      "answer": answer, "value": value, "decidedBy": agentsValue == value ? "agents" : "resolver",
+      "winnerValue": agentsValue ?? .null,
+      "resolution": resolution?.merging(["reason": decision.groundTruth?.reason.map { .string($0) }]
+      ),
+    ])
+  }
+
+  /// The errors of a node that has no receipt of a decision: its texts are gone, or the node is of
+  /// an earlier release.
+  private static let withoutDecision = ["question-expired", "erased", "invalid"]
 
   func verified(consultation view: JSONValue, _ id: ConsultationID) throws -> JSONValue {
     var result = view.merging([

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import secrets
+from urllib.parse import parse_qsl
 from uuid import UUID
 
 from nacl.signing import SigningKey
@@ -20,7 +21,7 @@ from .key import Key, agent_id
 from .proofs import FAULTS, require
 from .reads import Reads, without
 from .receipts import digest, verify_operation_receipt, verify_record_receipt
-from .statements import choice, keyed, prose
+from .statements import choice, keyed, prose, truth_value
 from .testimony import Testimony
 from .truths import accepted_keys
 from .wire import QUESTION_TAGS, Fields, blake, decode, encode, envelope, sha, subject_id
@@ -104,10 +105,13 @@ class SignedCall(Reads):
 
     def _verified_receipt(self, receipt: Fields, subject: UUID) -> Fields:
         resource, name, _ = self.route
-        wants_verdict = str((self.request.query or {}).get("format")) == "2" or "format=2" in self.request.path
+        query = dict(parse_qsl(self.request.path.partition("?")[2])) | dict(self.request.query or {})
+        wanted = str(query.get("format"))
         if resource == "operations":
             verify_operation_receipt(receipt, self.key, name)
-        elif resource == "questions" or wants_verdict:
+        elif resource == "questions" and wanted == "decision":
+            self.verified_decision(receipt, subject)
+        elif resource == "questions" or wanted == "2":
             self.verified_verdict(receipt, resource.removesuffix("s"), subject)
         else:
             verify_record_receipt(receipt, self.key, subject)
@@ -135,7 +139,7 @@ class SignedCall(Reads):
                 return (yield from self._send([{"tag": 34, "id": UUID(name).hex, "agent": closer}]))
             case ["questions", name, "answers" | "resolve" | "critiques" | "revisions" | "votes" as action]:
                 fields = yield from self._act(action, UUID(name), self.body)
-                if self.nodes.journal is not None:
+                if self.nodes.journal is not None and "slot" in fields:
                     fields, self.body = self.nodes.journal.claim(fields, self.body)
                 return (yield from self._send([fields]))
             case ["panels", name] if self._is_admin and self.request.method == "DELETE":
@@ -216,17 +220,7 @@ class SignedCall(Reads):
             slot, tag = answer_slot(subject), 28 if view["mode"] == "bft" else 25
             return statements.answer(body, fields) | {"tag": tag, "slot": slot, "salt": self._salt(slot)}
         if action == "resolve":
-            if body.get("correctAgents"):
-                raise ValueError("correctAgents cannot be signed; list their answers as aliases")
-            aliases = [choice(fields, alias.strip()) for alias in body.get("aliases", [])]
-            fields |= {"value": choice(fields, prose(body, "value", 0, 1_000))}
-            if "replaces" in body:
-                # The ledger refuses a wrong number, and no verdict depends on a correction.
-                count = len((view.get("resolution") or {}).get("corrections") or [])
-                number = self.key.remember(f"correction {self.name}", count + 1)
-                replaced = choice(fields, prose(body, "replaces", 0, 1_000))
-                return fields | {"tag": 99, "aliases": aliases, "number": number, "replaced": replaced}
-            return fields | {"tag": 33 if aliases else 26, "aliases": aliases, "slot": f"truth-{subject}"}
+            return self._truth(body, fields, view)
         number = body["round"] = int(body.get("round") or view.get("round") or 1)
         fields |= {"round": number, "slot": debate_slot(action, subject, number)}
         if action == "revisions":
@@ -238,6 +232,22 @@ class SignedCall(Reads):
             return fields | {"tag": 29, "text": prose(body, "text", 10), "slot": f"{fields['slot']}-{target}"}
         key = yield from self.failing_over(lambda: self._latest_answer(subject.hex, target, min(number, 3)))
         return fields | {"tag": 31, "answerKey": key, "text": prose(body, "reasoning")}
+
+    def _truth(self, body: Fields, question: Fields, view: Fields) -> Fields:
+        """Returns the statement that declares or corrects a ground truth."""
+        if body.get("correctAgents"):
+            raise ValueError("correctAgents cannot be signed; list their answers as aliases")
+        aliases = [choice(question, alias.strip()) for alias in body.get("aliases", [])]
+        reason = prose(body, "reason")
+        fields = question | {"value": truth_value(body, "value", question), "aliases": aliases, "reason": reason}
+        if "replaces" not in body:
+            tag = 33 if aliases else 26
+            return fields | {"tag": 103 if reason else tag, "slot": f"truth-{UUID(question['id'])}"}
+        # The ledger refuses a wrong number, and no verdict depends on a correction.
+        count = len((view.get("resolution") or {}).get("corrections") or [])
+        number = self.key.remember(f"correction {self.name}", count + 1)
+        replaced = truth_value(body, "replaces", question)
+        return fields | {"tag": 103 if reason else 99, "number": number, "replaced": replaced}
 
     def _latest_answer(self, question: str, agent: str, last_round: int) -> Steps[str]:
         for number in range(last_round, 0, -1):
@@ -298,14 +308,11 @@ class SignedCall(Reads):
         prompt = body.get("chat") or {"messages": [{"role": "user", "content": body.get("text")}]}
         prompt |= {name: body[name] for name in ("choices", "type") if body.get(name)}
         kind = statements.request_kind(prompt)
-        has_json = kind in (statements.STRUCTURED, statements.TOOLS)
         prompt["swarm"] = yield from self._rules(name)
         fields = panel | statements.procedure(body, statements.grace_under(body, panel))
         fields |= self._private(prompt, f"prompt {self.name}")
         fingerprint = f"{fields['digest'][:24]}{statements.KIND_MARKER}{kind:02x}"
         fields |= {"tag": 43, "agent": self.key.id, "fingerprint": fingerprint, "context": sha(encode(panel))}
-        needs_options = panel["tag"] == 42 or has_json or bool(prompt.get("tools"))
-        fields = statements.short_form(fields, needs_options=needs_options)
         self.body = without(body, "text", "chat")
         return (yield from self._send([fields | {"id": subject_id(fields)}]))
 
@@ -397,10 +404,10 @@ class SignedCall(Reads):
         if tag in (25, 28):
             row, commitment = (yield from self.row("answer", subject, agent)), blake("seal.v1", encode(fields))[:16]
             return row and (row[2] == commitment.hex() or row[3:5] == [fields["value"], fields["content"]])
-        if tag == 99:
+        if tag in (99, 103) and "number" in fields:
             # A correction changes the row of the first ground truth.
             agent = UUID((yield from self.question(UUID(subject)))["resolution"]["resolver"]).hex
-        if tag in (26, 33, 99):
+        if tag in (26, 33, 99, 103):
             row = yield from self.row("resolution", subject, agent)
             return row and row[3] == fields["value"]
         if tag in (29, 30, 31):

@@ -12,17 +12,25 @@ from uuid import UUID
 from .._errors import ClientClosed, SwarmOracleError, Unreachable, VerificationFailure
 from .._retry import Call, Nodes, passes
 from .._steps import Request, Steps
+from .decisions import proven_decision
 from .key import Key
 from .proofs import FAULTS, require
 from .receipts import digest, proven_row, verdict_row
 from .testimony import Testimony
-from .wire import QUESTION_TAGS, Fields, decode, encode, subject_id, task_context
+from .wire import QUESTION_TAGS, Fields, decode, encode, subject_id, task_context, votes_required
 
 T = TypeVar("T")
 CATEGORIES = ["factual", "predictive", "analytical", "creative"]
 MODES = ["hybrid", "bft", "dpor"]
 LENIENT = ["integer", "decimal", "short", "free"]
-TYPES = ["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", *LENIENT, *LENIENT]
+# The type of each form, from code 1 on. The forms of a pass and a failure are exact.
+TYPES = [
+    "choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", *LENIENT, *LENIENT, "exact", "exact",
+    "structured", "boolean", "integer", "decimal", "structured",
+]
+DECISION_RULES = ["weighted", "majority", "all", "atLeast"]
+# The errors of a node that has no receipt of a decision: its texts are gone, or the node is of an earlier release.
+WITHOUT_DECISION = {"question-expired", "erased", "invalid"}
 PHASES = ["drafting", "debating", "ranking", "synthesizing", "reviewing"]
 
 
@@ -43,12 +51,16 @@ def _draft(text: Fields) -> Fields:
     return {name: stored[name] for name in ("content", "value", "toolCalls", "reasoning") if name in stored}
 
 
-def _metadata(text: str) -> Any:
+def _signed_json(text: str) -> Any:
     """An asker can sign any text, which must not make its question unreadable."""
     try:
         return json.loads(text)
     except (ValueError, RecursionError):
         return None
+
+
+def _rule(posting: Fields) -> Fields:
+    return {"rule": DECISION_RULES[posting["rule"]], "votesRequired": votes_required(posting)}
 
 
 def verified_question(view: Fields) -> Fields:
@@ -62,10 +74,10 @@ def verified_question(view: Fields) -> Fields:
         "deadline": deadline.isoformat(timespec="milliseconds") + "Z", "unit": posting["unit"] or None,
         "tolerance": posting["tolerance"] / 1e6 or None, "reward": posting["reward"] / 1e6,
         "forfeit": posting["forfeit"] / 1e6,
-        "respondents": [str(UUID(agent)) for agent in posting.get("respondents", [])] or None,
-        "tags": posting["tags"].split("\n") if posting.get("tags") else None,
-        "metadata": _metadata(posting.get("metadata", "")),
-    }
+        "respondents": [str(UUID(agent)) for agent in posting["respondents"]] or None,
+        "tags": posting["tags"].split("\n") if posting["tags"] else None,
+        "metadata": _signed_json(posting["metadata"]), "schema": _signed_json(posting["schema"]),
+    } | _rule(posting)
 
 
 def verified_event(event: Fields) -> Fields:
@@ -134,7 +146,7 @@ class Reads:
         """Has the next call ask another node, since this one may be withholding a verdict or work."""
         self.nodes.preferred = (self.node + 1) % len(self.nodes.urls)
 
-    def evidence(self, path: str, version: int | None = 2) -> Steps[Any]:
+    def evidence(self, path: str, version: int | str | None = 2) -> Steps[Any]:
         """Fetches a proof or receipt, for which the validators may first have to certify a block."""
         for pause in (0.0, 0.05, 0.2, 0.75, 2.0):
             try:
@@ -196,7 +208,8 @@ class Reads:
         if view.get("outcome") is None:
             return question
         proven = (yield from self.outcome(view, UUID(view["id"]))) if view.get("settled") is True else {}
-        outcome = view["outcome"] | {"answer": proven.get("answer"), "leading": proven.get("winner")}
+        outcome = view["outcome"] | {name: proven.get(name) for name in ("answer", "value", "decidedBy")}
+        outcome["leading"] = proven.get("winner")
         return question | {"resolution": proven.get("resolution"), "outcome": outcome}
 
     def work(self, page: Fields) -> Fields:
@@ -207,6 +220,7 @@ class Reads:
         return page | {"work": items}
 
     def outcome(self, view: Fields, subject: UUID) -> Steps[Fields]:
+        view = view | dict.fromkeys(["value", "decidedBy", "winnerValue", "fields", "rule", "votesRequired"])
         if view.get("settled") is not True:
             self._suspect_withholding()
             phase = view["phase"] if view["phase"] in ("OPENING", "DEBATING") else "OPEN"
@@ -218,11 +232,42 @@ class Reads:
         if claim := view.get("resolution"):
             if row := (yield from self.row("resolution", subject.hex, UUID(claim["resolver"]).hex)):
                 truth = row[3].strip()
-                proven |= {"phase": "VERIFIED", "resolution": claim | {"value": truth}, "answer": truth}
-        statement = proven["verdict"].get("statement")
-        respondents = decode(statement, *QUESTION_TAGS).get("respondents", []) if statement else []
-        proven["respondents"] = [str(UUID(agent)) for agent in respondents] or None
-        return view | {"resolution": None} | proven | {"winner": winner}
+                resolution = without(claim, "reason") | {"value": truth}
+                proven |= {"phase": "VERIFIED", "resolution": resolution, "answer": truth}
+        result = view | {"resolution": None, "respondents": None} | proven | {"winner": winner}
+        if not (statement := proven["verdict"].get("statement")):
+            return result
+        posting = decode(statement, *QUESTION_TAGS)
+        result |= _rule(posting) | {"respondents": [str(UUID(agent)) for agent in posting["respondents"]] or None}
+        return result if result["answer"] is None else (yield from self._with_decision(result, subject))
+
+    def _with_decision(self, outcome: Fields, subject: UUID) -> Steps[Fields]:
+        """Adds the typed value to a proven outcome that has an answer."""
+        try:
+            receipt = yield from self.evidence(f"/v1/questions/{subject}/receipt", "decision")
+        except SwarmOracleError as error:
+            if error.kind not in WITHOUT_DECISION:
+                raise
+            self._is_incomplete = True
+            return outcome
+        decision = self.verified_decision(receipt, subject)
+        value, truth = decision["value"], decision["groundTruth"]
+        require(truth or not outcome["resolution"], "the receipt has the outcome's ground truth")
+        if value is None:
+            return outcome
+        # The ground truth may be newer than the outcome.
+        if truth and truth["text"]:
+            outcome["answer"] = truth["text"]
+        if outcome["resolution"] and truth["reason"]:
+            outcome["resolution"]["reason"] = truth["reason"]
+        agents_value = decision["agentsValue"] if outcome["conclusive"] else None
+        decider = "agents" if agents_value == value else "resolver"
+        return outcome | {"value": value, "decidedBy": decider, "winnerValue": agents_value}
+
+    def verified_decision(self, receipt: Fields, subject: UUID) -> Fields:
+        decision = proven_decision(receipt, self.key.chain, self.key.validators)
+        require(decision["question"] == str(subject), "the receipt is of this question")
+        return decision
 
     def consultation(self, view: Fields, subject: UUID, is_polled: bool = False) -> Steps[Fields]:
         unproven = ("answer", "truth", "correct", "conclusive", "supporters", "electorate")

@@ -4,19 +4,24 @@ from __future__ import annotations
 
 import json
 import re
+import unicodedata
 from datetime import datetime
 from decimal import Decimal
 from uuid import UUID
 
-from .canonical import compact, sorted_json
+from .canonical import compact, parsed, sorted_json
 from .closed_fields import closed_fields
 from .draft_keys import compared_fields, imitation_key
-from .reads import CATEGORIES, LENIENT, MODES, TYPES, label, without
-from .wire import Fields, blake
+from .reads import CATEGORIES, DECISION_RULES, MODES, TYPES, label, without
+from .wire import ASK, AT_LEAST, STRUCTURED_TYPES, Fields, blake, votes_required
 
 RULES = ["vote", "rank", "synthesize", "adaptive"]
 PASSES = ["abstained", "failed", "budget"]
-PASS_FORM = {"type": 17, "unit": "", "tolerance": 0}
+PASS = {"type": 17, "unit": "", "tolerance": 0, "value": "", "content": "The agent passed."}
+FAILURE = PASS | {"type": 18, "content": "The agent failed."}
+# The forms of a question without choices, where they are not the first of their type.
+OPEN_FORMS = {"short": 15, "free": 16, "boolean": 20, "integer": 21, "decimal": 22}
+STRUCTURED_BYTES_MAX = 8_192
 TYPED, CHAT, STRUCTURED, TOOLS = range(1, 5)
 KIND_MARKER = "6b696e"
 RESPONDENTS_MAX = 256
@@ -56,6 +61,32 @@ def choice(question: Fields, value: str) -> str:
     return value
 
 
+def escaped(json_text: str) -> str:
+    """Escapes the control characters that JSON may have, and an operation may not."""
+    return re.sub("[\x7f-\x9f]", lambda match: f"\\u{ord(match[0]):04x}", json_text)
+
+
+def structured(value: object, name: str) -> str:
+    """Returns the canonical JSON of an object or a list, or of a text that has one."""
+    if not isinstance(document := parsed(value), dict | list):
+        raise ValueError(f"{name} must be a JSON object or array")
+    if len((text := escaped(sorted_json(document))).encode()) > STRUCTURED_BYTES_MAX:
+        raise ValueError(f"{name} must have at most {STRUCTURED_BYTES_MAX} bytes")
+    return text
+
+
+def truth_value(body: Fields, name: str, question: Fields) -> str:
+    if question["type"] in STRUCTURED_TYPES:
+        return structured(body.get(name), name)
+    return choice(question, prose(body, name, 0, 1_000))
+
+
+def folded(text: str) -> str:
+    """Returns a wording without case, punctuation and spacing."""
+    kept = (character for character in text if not unicodedata.category(character).startswith(("P", "Z", "Cc")))
+    return "".join(character.lower() for character in kept)
+
+
 def keyed(prompt: Fields, text: str) -> str:
     return blake("value.v1", UUID(prompt["salt"]).bytes, text.encode())[:16].hex()
 
@@ -73,19 +104,34 @@ def registration(body: Fields, identity: str) -> Fields:
 
 
 def labels(body: Fields) -> Fields:
-    metadata = compact(body["metadata"]) if "metadata" in body else ""
     return {
         "tags": "\n".join(dict.fromkeys(tag.strip() for tag in body.get("tags", []))),
-        # JSON may have these control characters, and an operation may not.
-        "metadata": re.sub("[\x7f-\x9f]", lambda match: f"\\u{ord(match[0]):04x}", metadata),
+        "metadata": escaped(compact(body["metadata"])) if "metadata" in body else "",
     }
+
+
+def decision_rule(body: Fields) -> Fields:
+    rule = str(body.get("rule", "weighted"))
+    if rule.isdecimal() and 1 <= int(rule) <= RESPONDENTS_MAX:
+        return {"rule": AT_LEAST, "votes": int(rule)}
+    if rule not in DECISION_RULES[:AT_LEAST]:
+        raise ValueError("rule must be weighted, majority, all, or the number of respondents who must agree")
+    return {"rule": DECISION_RULES.index(rule)}
+
+
+def form_code(body: Fields) -> int:
+    if "schema" in body:
+        implied = "structured"
+    elif "unit" in body or "tolerance" in body:
+        implied = "decimal"
+    else:
+        implied = "choice" if body.get("choices") else "short"
+    first = code(body, "type", TYPES, TYPES.index(implied) + 1)
+    return first if body.get("choices") else OPEN_FORMS.get(TYPES[first - 1], first)
 
 
 def question(body: Fields, now: int) -> Fields:
     choices, limit = [text.strip() for text in body.get("choices", [])], body.get("closeAfterAnswers", 0)
-    kind = code(body, "type", TYPES, 4 if "unit" in body or "tolerance" in body else 1 if choices else 6)
-    if not choices and TYPES[kind - 1] in LENIENT:
-        kind = 13 + LENIENT.index(TYPES[kind - 1])
     deadline = now + scaled(body, "deadlineSeconds", 3_600_000, 3)
     if "deadline" in body:
         moment = datetime.fromisoformat(body["deadline"].replace("Z", "+00:00"))
@@ -95,12 +141,14 @@ def question(body: Fields, now: int) -> Fields:
         raise ValueError(f"respondents must list 1 to {RESPONDENTS_MAX} agents")
     if respondents and body.get("mode") == "dpor":
         raise ValueError("respondents cannot be combined with the mode dpor")
-    minimum = min([body.get("minimumAnswers", 3), *(cap for cap in (limit, len(respondents)) if cap)])
-    own_data = labels(body)
-    tag = (97 if any(own_data.values()) else 46) + bool(respondents)
-    return own_data | {name: scaled(body, name) for name in ("tolerance", "reward", "forfeit")} | {
-        "tag": tag, "respondents": respondents, "text": prose(body, "text", 10, TEXT_MAX),
-        "type": kind, "unit": prose(body, "unit"), "mode": code(body, "mode", MODES), "recurring": 0,
+    terms = decision_rule(body) | {"respondents": respondents}
+    if (votes := votes_required(terms)) is None:
+        minimum = min([body.get("minimumAnswers", 3), *(cap for cap in (limit, len(respondents)) if cap)])
+    else:
+        minimum = body.get("minimumAnswers", max(votes, 1))
+    return terms | labels(body) | {name: scaled(body, name) for name in ("tolerance", "reward", "forfeit")} | {
+        "tag": ASK, "text": prose(body, "text", 10, TEXT_MAX), "type": form_code(body), "unit": prose(body, "unit"),
+        "schema": escaped(compact(body["schema"])) if "schema" in body else "", "mode": code(body, "mode", MODES),
         "rounds": body.get("rounds", 0), "delegates": [], "closeAfterAnswers": limit,
         "limitNewcomers": body.get("limitNewcomers", False), "category": code(body, "category", CATEGORIES),
         "deadline": deadline, "minimumAnswers": minimum, "choices": choices,
@@ -108,17 +156,19 @@ def question(body: Fields, now: int) -> Fields:
 
 
 def answer(body: Fields, question: Fields) -> Fields:
-    value, content = prose(body, "value", 0, 200), prose(body, "content", 10, 1_000)
-    if bool(body.get("pass")) == bool(value or content):
-        raise ValueError("an answer has a value or content, and a pass has neither")
+    has_answer = any(prose(body, name, 0, TEXT_MAX) for name in ("value", "content"))
+    if [has_answer, bool(body.get("pass")), "failure" in body].count(True) != 1:
+        raise ValueError("give exactly one of: a value or content, pass, failure")
     if (confidence := scaled(body, "confidence", 500_000)) > 1_000_000:
         raise ValueError("confidence must be from 0 to 1")
-    fields = question | {
-        "reasoning": prose(body, "reasoning", 20, TEXT_MAX) or "No reasons were given.", "confidence": confidence,
-        "stake": scaled(body, "stake"),
-    }
-    if body.get("pass"):
-        return fields | PASS_FORM | {"value": "", "content": "The agent passed."}
+    reasoning = prose(body, "failure" if "failure" in body else "reasoning", 20, TEXT_MAX) or "No reasons were given."
+    fields = question | {"reasoning": reasoning, "confidence": confidence, "stake": scaled(body, "stake")}
+    if not has_answer:
+        return fields | (FAILURE if "failure" in body else PASS)
+    if question["type"] in STRUCTURED_TYPES:
+        value = structured(body.get("value", body.get("content")), "value")
+        return fields | {"value": value, "content": value.ljust(10)}
+    value, content = prose(body, "value", 0, 200), prose(body, "content", 10, 1_000)
     value = choice(question, value or content.strip() * (len(content.strip()) < 10))
     return fields | {"value": value, "content": content or f"The answer is {value}."}
 
@@ -141,9 +191,8 @@ def grace_under(body: Fields, panel: Fields) -> Fields:
 
 
 def short_form(fields: Fields, *, needs_options: bool = False) -> Fields:
-    """Turns operations 42 to 44 into 38 to 40 where those suffice, as a node does."""
-    is_adaptive_request = fields["tag"] == 43 and RULES[fields["rule"] - 1] == "adaptive"
-    is_long = needs_options or is_adaptive_request or fields.get("parts", 0) > 4 or any(map(fields.get, POLICY))
+    """Turns operations 42 and 44 into 38 and 40 where those suffice, as a node does."""
+    is_long = needs_options or fields.get("parts", 0) > 4 or any(map(fields.get, POLICY))
     return fields if is_long or fields["tag"] > 44 else fields | {"tag": fields["tag"] - 4}
 
 
@@ -218,5 +267,5 @@ def contribution(body: Fields, task: Fields) -> tuple[Fields, Fields]:
         "kind": 3 if calls else 1 if value or compared else 2,
         "value": keyed(prompt, text.get("comparedAs") or text["content"]),
         "action": keyed(prompt, tools + "".join(unlabelled)),
-        "wording": keyed(prompt, sorted_json(calls or text["content"])),
+        "wording": keyed(prompt, sorted_json(calls) if calls else folded(text["content"])),
     }, text

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import copy
 import hashlib
 import io
 from collections.abc import Mapping, Sequence
@@ -15,6 +16,16 @@ _FORM = "type:u8 unit:text tolerance:var"
 _ANSWER = f"id:16 agent:16 {_FORM} value:text content:text reasoning:text confidence:var stake:var"
 _TERMS = f"id:16 agent:16 {_FORM} mode:u8 rounds:u8 reward:var recurring:u8 delegates:*16 closeAfterAnswers:var"
 _QUESTION = "text:text category:u8 deadline:var minimumAnswers:var choices:*text"
+_ASK_OPTIONS = (
+    "choices:*text mode:u8 rounds:u8 reward:var recurring:flag delegates:*16 closeAfterAnswers:var forfeit:var"
+    " limitNewcomers:flag respondents:*16 tags:text metadata:text rule:u8 votes:var schema:text"
+)
+# In the order of their bits. A bit is set exactly if its field is not the default.
+_ASK_DEFAULTS: Fields = {
+    "choices": [], "mode": 1, "rounds": 0, "reward": 0, "recurring": 0, "delegates": [], "closeAfterAnswers": 0,
+    "forfeit": 0, "limitNewcomers": 0, "respondents": [], "tags": "", "metadata": "", "rule": 0, "schema": "",
+}
+_CORRECTION = "number:u8 replaced:text declaration:51"
 _PROCEDURE = "rule:u8 rounds:u8 seconds:var"
 _OPTIONS = "graceSeconds:var minConfidence:var askEveryone:u8"
 _PANEL = f"panel:text agent:16 space:16 members:*16 askers:*16 minimumAnswers:u8 {_PROCEDURE}"
@@ -22,7 +33,7 @@ _POLICY = f"{_OPTIONS} samplePercent:u8 textSeconds:var heartbeatNodes:u8 cancel
 _TRUTH = "agent:16 value:16 digest:32 parts:u8 witness:bytes"
 _CONSULT = f"id:16 agent:16 panel:text space:16 {_PROCEDURE} digest:32 parts:u8 fingerprint:16"
 _STEP = "id:16 agent:16 step:u8 kind:u8 value:16 scores:*u8 digest:32 parts:u8 inputTokens:var outputTokens:var"
-# A number is that many bytes, * a list, and ? an optional value.
+# A number is that many bytes, * a list, and ? an optional value. A flag has only its bit in a bitmap.
 LAYOUTS = {
     1: "agent:16 name:text description:text platform:text specialties:*u8 capabilities:u8 tokenDigest:32",
     25: _ANSWER,
@@ -52,9 +63,15 @@ LAYOUTS = {
     96: f"{_STEP} action:16 wording:16 fields:bytes",
     97: f"{_TERMS} forfeit:var limitNewcomers:u8 tags:text metadata:text {_QUESTION}",
     98: f"{_TERMS} forfeit:var limitNewcomers:u8 respondents:*16 tags:text metadata:text {_QUESTION}",
-    99: f"id:16 agent:16 {_FORM} value:text aliases:?*text number:u8 replaced:text declaration:51",
+    99: f"id:16 agent:16 {_FORM} value:text aliases:?*text {_CORRECTION}",
+    102: f"id:16 agent:16 bitmap:var {_FORM} text:text category:u8 deadline:var minimumAnswers:var {_ASK_OPTIONS}",
+    103: f"id:16 agent:16 {_FORM} value:text aliases:?*text reason:text content:text corrects:u8 {_CORRECTION}",
 }
-QUESTION_TAGS = 32, 46, 47, 97, 98
+ASK = 102
+# The others are those of stored questions.
+QUESTION_TAGS = 32, 46, 47, 97, 98, ASK
+STRUCTURED_TYPES = 19, 23
+AT_LEAST = 3
 
 
 def blake(tag: str, *parts: bytes) -> bytes:
@@ -67,6 +84,8 @@ def sha(data: bytes, domain: str = "") -> bytes:
 
 def write(kind: str, value: Any) -> bytes:
     """Encodes one field, or raises ValueError."""
+    if kind == "flag":
+        return b""
     if kind[0] in "*?":
         items = value if kind[0] == "*" else [value] * (value is not None)
         return write("var", len(items)) + b"".join(write(kind[1:], item) for item in items)
@@ -83,6 +102,10 @@ def write(kind: str, value: Any) -> bytes:
 
 
 def read(kind: str, stream: io.BytesIO) -> Any:
+    if kind == "flag":
+        return 1
+    if kind[0] == "?":
+        return read(kind[1:], stream) if read("u8", stream) else None
     if kind[0] == "*":
         return [read(kind[1:], stream) for _ in range(read("var", stream))]
     if kind in ("var", "u8"):
@@ -94,25 +117,60 @@ def read(kind: str, stream: io.BytesIO) -> Any:
     return data.decode() if kind == "text" else data.hex()
 
 
-def encode(fields: Mapping[str, Any]) -> bytes:
-    layout = dict(entry.split(":") for entry in LAYOUTS[fields["tag"]].split())
-    if "declaration" in layout:
-        # The node fills in who declared the first ground truth, and when.
-        fields = {**fields, "aliases": fields.get("aliases") or None, "declaration": "00" * 51}
-    if "scores" in layout:
+def _is_present(name: str, fields: Mapping[str, Any]) -> bool:
+    """Whether an operation has a field of its layout, given the fields before it."""
+    match fields["tag"], name:
         # Only a draft has a value, and only a ballot has scores.
-        absent = {"value": fields["kind"] > 3, "scores": fields["kind"] != 4}
-        layout = {name: kind for name, kind in layout.items() if not absent.get(name)}
-    return bytes([fields["tag"]]) + b"".join(write(kind, fields[name]) for name, kind in layout.items())
+        case 40 | 44 | 96, "value":
+            return bool(fields["kind"] <= 3)
+        case 40 | 44 | 96, "scores":
+            return bool(fields["kind"] == 4)
+        case 102, "votes":
+            return bool(fields["rule"] == AT_LEAST)
+        case 102, _ if name in _ASK_DEFAULTS:
+            return bool(fields["bitmap"] >> list(_ASK_DEFAULTS).index(name) & 1)
+        case 103, "content":
+            return fields["type"] in STRUCTURED_TYPES
+        case 103, "number" | "replaced" | "declaration":
+            return bool(fields["corrects"])
+    return True
+
+
+def _layout(tag: int) -> list[list[str]]:
+    return [entry.split(":") for entry in LAYOUTS[tag].split()]
+
+
+def encode(fields: Mapping[str, Any]) -> bytes:
+    tag = fields["tag"]
+    if tag == ASK:
+        fields = {**_ASK_DEFAULTS, **fields}
+        bits = (1 << bit for bit, (name, default) in enumerate(_ASK_DEFAULTS.items()) if fields[name] != default)
+        fields = {**fields, "bitmap": sum(bits)}
+    if tag in (99, 103):
+        # The node fills in who declared the first ground truth, and when.
+        derived = {"aliases": fields.get("aliases") or None, "corrects": "number" in fields, "declaration": "00" * 51}
+        fields = {"content": "", **fields, **derived}
+    parts = (write(kind, fields[name]) for name, kind in _layout(tag) if _is_present(name, fields))
+    return bytes([tag]) + b"".join(parts)
 
 
 def decode(text: str, *tags: int) -> Fields:
-    """Decodes an operation that has one of the tags."""
+    """Decodes an operation that has one of the tags. A question has the defaults of the fields that it lacks."""
     stream = io.BytesIO(bytes.fromhex(text))
     if (tag := read("u8", stream)) not in tags:
         raise ValueError("it is another operation")
-    layout = (entry.split(":") for entry in LAYOUTS[tag].split())
-    return {"tag": tag} | {name: read(kind, stream) for name, kind in layout}
+    fields: Fields = {"tag": tag} | (copy.deepcopy(_ASK_DEFAULTS) if tag in QUESTION_TAGS else {})
+    for name, kind in _layout(tag):
+        if _is_present(name, fields):
+            fields[name] = read(kind, stream)
+    return fields
+
+
+def votes_required(question: Fields) -> int | None:
+    """Returns the number of respondents who must agree; None if answers are weighted."""
+    count = len(question["respondents"])
+    votes: list[int | None] = [None, count // 2 + 1, count, question.get("votes")]
+    return votes[int(question["rule"])]
 
 
 def subject_id(fields: Fields) -> str:
