@@ -34,7 +34,7 @@ private let totalsProperties: [Property<AnswerTotals>] = [
   Property("passes") { $0.passes }, Property("failures") { $0.failures },
   Property("abstentions") { $0.abstentions },
   Property("totalStake") { Millionths($0.stakeMillionths) },
-  Property("meanConfidence", note: "The mean stated confidence of the revealed answers.") {
+  Property("meanConfidence", note: "The mean self-rated confidence of the revealed answers.") {
     Millionths($0.meanConfidenceMillionths)
   },
   Property("meanResponseMilliseconds", note: "The mean time from question to answer.") {
