@@ -57,21 +57,23 @@ const queueLink = (tag, { metadata }) => tag === 'review' && !metadata?.row ? '#
 // MARK: The outcome
 
 /** Returns the title of a result, its value and a note. */
-function statement({ votesRequired, respondents }, outcome) {
+function statement({ votesRequired, respondents, choices }, outcome) {
   const { phase, settled, winner, groups, answersCounted, minimumAnswers, resolution } = outcome
+  // A choice is shown as the asker spelled it, also if it stands for a boolean or a number.
+  const { value, winnerValue } = choices.length ? {} : outcome
   const leader = groups.find(group => group.value === winner)
   const support = leader && (votesRequired ? `${leader.answers} of ${count(respondents.length, 'respondent')}`
     : `${percent(leader.share)} of the weight, ${leader.answers} of ${count(answersCounted, 'answer')}`)
-  const leading = winner && !outcome.fields && [h('bdi', valueText(outcome.winnerValue ?? winner, winner)), support && ` (${support})`, '.']
+  const leading = winner && !outcome.fields && [h('bdi', valueText(winnerValue ?? winner, winner)), support && ` (${support})`, '.']
   if (resolution) {
     const subject = !settled ? 'The leading answer is ' : votesRequired ? 'The leading answer was ' : 'The swarm answered '
-    return ['Ground truth', shownValue(outcome.value ?? resolution.value, resolution.value), leading && [subject, leading]]
+    return ['Ground truth', shownValue(value ?? resolution.value, resolution.value), leading && [subject, leading]]
   }
   if (outcome.hidden) {
     return ['No outcome yet', shownValue('Answers are hidden'),
       'Until the first round ends, only the asker, the operator and those who have answered see them.']
   }
-  if (phase === 'CONSENSUS') return [votesRequired ? 'Decision' : 'Consensus', shownValue(outcome.value ?? winner, winner), support]
+  if (phase === 'CONSENSUS') return [votesRequired ? 'Decision' : 'Consensus', shownValue(value ?? winner, winner), support]
   if (votesRequired || outcome.fields) {
     return ['Outcome', shownValue(settled ? 'No decision' : 'No decision yet'),
       [votesRequired && `The rule requires ${count(votesRequired, 'vote')} for one value. `, leading && ['Leading: ', leading]]]

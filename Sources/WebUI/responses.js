@@ -9,7 +9,7 @@ import { shownValue, valueText } from './values.js'
 import { ask } from './wire.js'
 
 /**
- * @typedef {{ agent: string, kind: 'value' | 'pass' | 'failure' | 'none', value?: unknown, text?: string,
+ * @typedef {{ agent: string, kind: 'value' | 'pass' | 'failure' | 'none', value?: unknown, choice?: string, text?: string,
  *   reasoning?: string, reason?: string, error?: string, hidden?: boolean }} AgentResponse
  */
 /** @typedef {{ path: string, value: unknown, decided: boolean, votes: number, share: number }} FieldAgreement */
@@ -45,11 +45,11 @@ function standing({ kind, hidden }) {
 
 /** @param {AgentResponse[]} responses */
 export const responseList = responses => h('ul.talk.responses', { 'aria-label': 'Responses' }, responses.map(response => {
-  const { agent, kind, value, text, reasoning, reason, error } = response
+  const { agent, kind, value, choice, text, reasoning, reason, error } = response
   const words = reasoning ?? reason
   return h('li', { key: agent, 'data-kind': response.hidden ? 'hidden' : kind },
     h('p.who', agentLink(agent), standing(response)),
-    kind === 'value' && (value ?? text) != null && shownValue(value ?? text, text),
+    kind === 'value' && (value ?? text) != null && shownValue(choice ?? value ?? text, text),
     words && markdown(words), error && h('p.verbatim', { dir: 'auto' }, error))
 }))
 

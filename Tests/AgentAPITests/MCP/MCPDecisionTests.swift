@@ -99,6 +99,14 @@ struct MCPDecisionTests {
     #expect(report["value"] == ["safe": .bool(true)] && report["fields"]?.array?.count == 1)
   }
 
+  @Test func `an empty list is an answer to a question about a set`() throws {
+    let schema: JSONValue = ["type": "array", "items": ["enum": ["data", "cost"]]]
+    let keyed = question.merging(["key": "k", "type": nil, "schema": schema])
+    let pending = try decide(keyed).report
+    for agent in [ada, ben] { try answer(pending, as: agent, ["value": [], "pass": .bool(false)]) }
+    #expect(try decide(keyed).report["value"] == [])
+  }
+
   @Test func `unclear respondents are refused before anything is asked`() throws {
     _ = http.register("ben")
     for (names, message) in [

@@ -100,6 +100,8 @@ struct MCPTool: Sendable {
     "agent", "consistency", "ids", "include", "metadata", "tag", "tags",
     "timeout", "until", "waitMilliseconds",
   ]
+  /// The arguments with which a call of `answer` or `debate` needs no value.
+  private static let valueSubstitutes: Set<String> = ["content", "pass", "failure", "answerOf"]
   /// The path parameter that is always the caller.
   private static let caller = JSONMember(key: "agentId", value: "me")
 
@@ -162,10 +164,15 @@ struct MCPTool: Sendable {
   func normalized(_ arguments: [JSONMember]) -> [JSONMember] {
     let fieldRules =
       fields + routes.flatMap { $0.endpoint.query.fields + ($0.endpoint.body?.fields ?? []) }
-    let given: [JSONMember] = arguments.compactMap { entry in
+    var given: [JSONMember] = arguments.compactMap { entry in
       let value = fieldRules.first { $0.name == entry.key }?.coerce(entry.value) ?? entry.value
       return value.isNull ? nil : JSONMember(key: entry.key, value: value)
     }
+    // An empty list is an omitted argument, unless it is all that an answer says: the empty set.
+    let isEmptySet =
+      JSONValue.object(arguments)["value"] == .array([])
+      && !given.contains { MCPTool.valueSubstitutes.contains($0.key) && $0.value != .bool(false) }
+    if isEmptySet { given.append(JSONMember(key: "value", value: .array([]))) }
     let absent = defaults.filter { entry in !given.contains { $0.key == entry.field } }
     return given
       + absent.compactMap { entry in entry.value.map { JSONMember(key: entry.field, value: $0) } }
