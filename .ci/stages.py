@@ -57,6 +57,7 @@ PHASES = [
         Stage("sink-contracts", f"{SUITE} sink_contracts", SAME),
         Stage("retention", f"{SUITE} retention", SAME),
         Stage("erasure", f"{SUITE} erasure", "{} Markers"),
+        Stage("receipts", f"{SUITE} receipts", "{} Decisions Signed"),
         Stage("lifetimes", f"{SUITE} lifetimes", "{} Erasure"),
         Stage("lifetimes-swarm", f"{OTHER_SWARM} {SUITE} lifetimes"),
         Stage("export-swarm", f"{OTHER_SWARM} {SUITE} export", "{} Export.test_both_sinks_equal_the_ledger"),
@@ -93,6 +94,7 @@ PHASES = [
         Stage("embedded", f"{SUITE} embedded", SAME),
         Stage("contexts", f"{SUITE} contexts", SAME),
         Stage("workers", f"{SUITE} workers", "{} Quick Notebook"),
+        Stage("decisions", f"{SUITE} decisions", SAME),
         Stage("shared-state", f"{SUITE} shared_state", "{} Swarms Leases"),
         Stage("signed", f"{SUITE} signed", "{} Vectors Questions Manual"),
         Stage("upgrade", f"{SUITE} upgrade", SAME),
@@ -103,6 +105,7 @@ PHASES = [
         Stage("encryption", f"{SUITE} encryption"),
         Stage("refusals", f"{SUITE} refusals"),
         Stage("respondents", f"{SUITE} respondents"),
+        Stage("independence", f"{SUITE} independence"),
         Stage("labelling", f"{SUITE} labelling", "{} Command.test_a_spreadsheet_is_labelled_reviewed_and_resumed"),
         Stage("label-rows", f"{SUITE} label_rows"),
         Stage("write-path", f"{SUITE} write_path"),
@@ -117,6 +120,8 @@ PHASES = [
     ]),
     # These saturate the CPUs, have latency limits, or use fixed ports.
     Phase(1, [
+        # It installs what the stage `wheels` has built.
+        Stage("approvals", "Tests/Install/approvals.sh", SAME),
         Stage("failures", f"{SUITE} failures", "{} Smoke"),
         Stage("scenarios", 'Tests/Campaigns/scenarios.sh "$PROGRAM"'),
         Stage("drills", 'Tests/Campaigns/drills.sh "$PROGRAM"'),
