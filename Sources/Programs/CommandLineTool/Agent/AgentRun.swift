@@ -13,7 +13,8 @@ enum AgentRun {
       With --exec, runs PROGRAM once for each open question that the agent has not
       answered. It receives the question as a JSON object on standard input and writes
       its answer to standard output: plain text, or {"value": …} with optional content,
-      reasoning and confidence, which may be in a Markdown fence. {"pass": true} with a
+      reasoning and a self-rated confidence, which may be in a Markdown fence.
+      {"pass": true} with a
       reasoning declines. After an invalid value, PROGRAM runs once more, with the error
       in the field rejected. A run that exits with a nonzero status, times out or writes
       too much yields no answer, which a respondent submits as a failure. --exec consumes
