@@ -38,7 +38,8 @@ struct QueryScopeTests {
       Query.answerTotals(of: question).statement,
       Query.answerTotals(in: 0..<9).statement,
       Query.lastActivity(of: agent).statement,
-      Query.correlations(of: agent).statement,
+      Query.correlatedQuestions(of: agent).statement,
+      Query.correlations(of: agent, among: [question]).statement,
     ] + Query.answerKeys(of: agent, to: question, upTo: 2).map(\.statement)
   }
 

@@ -64,6 +64,23 @@ struct ChangeTests {
     #expect(missing.isEmpty && blocks == Array(1...12))
   }
 
+  @Test func `a cursor among the deferred rows before a position returns that row again`() throws {
+    let directory = try TemporaryDirectory()
+    let database = try LedgerDatabase.open(directory, tables: [TestTables.notes])
+    _ = try fill(database, batch: 1, abridges: false)
+    var cursor = ChangeCursor(on: database.reads.chain)
+    let rows = try database.reads.changes(after: cursor, in: Self.tables, limit: 2).changes
+    cursor = rows[0].cursor
+    for (count, expected) in [(0, rows[1]), (3, rows[0])] {
+      cursor.deferredCount = count
+      #expect(ChangeCursor(cursor.description) == cursor)
+      let page = try database.reads.changes(after: cursor, in: Self.tables, limit: 1)
+      #expect(page.changes.map(\.value.digest) == [expected.value.digest])
+      #expect(page.next.deferredCount == 0)
+    }
+    #expect(ChangeCursor("ab.5.9.0.3.AQ.2")?.at(floor: 0).description == "ab.5.0.0.0")
+  }
+
   @Test func `a position at or below another floor is dropped`() throws {
     let cursor = try #require(ChangeCursor("ab.5.9.0.3.AQ"))
     #expect(cursor.at(floor: 9) == cursor)

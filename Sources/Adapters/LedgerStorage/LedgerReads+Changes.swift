@@ -39,16 +39,19 @@ extension LedgerReads {
     let startHeight = max(start.height, start.floor)
     guard startHeight <= page.head else { return page }
     page.next = start
+    if start.isBeforePosition { page.next.deferredCount = 0 }
     var (entries, end) = ([Entry](), page.head + 1)
     for table in Set(tables).sorted() {
       let startTable = start.position?.table ?? 0
       let minHeight = startTable > table ? startHeight + 1 : startHeight
       guard minHeight < end else { continue }
       let key = start.position.flatMap { $0.table == table ? $0.key : nil } ?? []
+      let includesKey = start.isBeforePosition && startTable == table
       entries +=
         table == BlockHeader.schema.number
         ? try blockEntries(after: key, start, before: end, limit)
-        : try storedEntries(table, minHeight..<end, after: key, floor: start.floor, limit)
+        : try storedEntries(
+          table, minHeight..<end, after: key, includesKey, floor: start.floor, limit)
           + packedEntries(table, minHeight..<end, after: key, limit)
       entries.sort { ($0.height, $0.position) < ($1.height, $1.position) }
       entries.removeLast(max(0, entries.count - limit))
@@ -70,12 +73,14 @@ extension LedgerReads {
   }
 
   private func storedEntries(
-    _ table: UInt16, _ heights: Range<UInt64>, after key: [UInt8], floor: UInt64, _ limit: Int
+    _ table: UInt16, _ heights: Range<UInt64>, after key: [UInt8], _ includesKey: Bool,
+    floor: UInt64, _ limit: Int
   ) throws(LedgerError) -> [Entry] {
     try select(
       """
       SELECT height, key, rowid FROM rows INDEXED BY rows_by_height
-      WHERE table_number = ? AND (height, key) > (?, ?) AND height < ? ORDER BY height, key LIMIT ?
+      WHERE table_number = ? AND (height, key) \(includesKey ? ">=" : ">") (?, ?) AND height < ?
+      ORDER BY height, key LIMIT ?
       """,
       [
         .integer(Int64(table)),

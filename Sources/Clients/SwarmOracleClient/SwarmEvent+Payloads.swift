@@ -55,7 +55,10 @@ extension SwarmEvent {
     public let value: String?
     /// The full answer, when there is no short form.
     public let content: String?
+    /// True if the texts are omitted because the question has respondents and is open.
+    public let hidden: Bool?
     /// From 0 to 1; `nil` for a commitment.
+    /// Self-rated by the agent.
     public let confidence: Double?
     /// The agent's stake; `nil` in a revision.
     public let stake: Double?

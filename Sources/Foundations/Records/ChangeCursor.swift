@@ -29,8 +29,14 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   package var floor: UInt64 = 0
   /// The height below which the reader accepts that retention has removed rows.
   package var waivedHeight: UInt64 = 0
-  /// The last row read at height `max(height, floor)`.
+  /// The last row read at height `max(height, floor)`, unless `isBeforePosition`.
   package var position: Position?
+  /// The number read of the deferred rows that precede the row at `position`, or 0 once that row is
+  /// read too; `nil` if no row was ever deferred for this reader.
+  package var deferredCount: Int?
+
+  /// Whether the row at `position` is still to be read.
+  package var isBeforePosition: Bool { (deferredCount ?? 0) > 0 }
 
   package init(on chain: ChainID, from height: UInt64 = 0) {
     (self.chain, self.height) = (chain.digest.words.0, height)
@@ -38,7 +44,13 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
 
   /// Parses a `description`.
   package init?(_ text: String) {
-    let parts = text.split(separator: ".", omittingEmptySubsequences: false)
+    var parts = text.split(separator: ".", omittingEmptySubsequences: false)
+    if parts.count == 5 || parts.count == 7 {
+      guard let count = UInt16(parts.removeLast()), count == 0 || parts.count == 6 else {
+        return nil
+      }
+      deferredCount = Int(count)
+    }
     let numbers = parts.dropFirst().prefix(3).compactMap { UInt64($0) }.filter {
       $0 <= BlockLimits.numberMax
     }
@@ -59,12 +71,16 @@ package struct ChangeCursor: Hashable, Sendable, CustomStringConvertible {
   package var description: String {
     "\(String(chain, radix: 16)).\(height).\(floor).\(waivedHeight)"
       + (position.map { ".\($0.table).\(Base64.urlText($0.key))" } ?? "")
+      + (deferredCount.map { ".\($0)" } ?? "")
   }
 
   /// Rebases the cursor onto a node's floor, which may replay its incomplete height.
   package func at(floor: UInt64) -> ChangeCursor {
     var cursor = self
-    if floor != self.floor, height <= max(floor, self.floor) { cursor.position = nil }
+    if floor != self.floor, height <= max(floor, self.floor) {
+      cursor.position = nil
+      if isBeforePosition { cursor.deferredCount = 0 }
+    }
     cursor.floor = floor
     return cursor
   }

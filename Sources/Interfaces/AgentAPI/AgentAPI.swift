@@ -302,7 +302,8 @@ package final class AgentAPI {
       // An invalid level is rejected with the query.
       let level = try? incoming.clientLevel()
       return try service.identify(
-        incoming.token, calling: incoming.route.endpoint, with: access, through: incoming.entry,
+        incoming.token, calling: incoming.route.endpoint, with: access,
+        hasToken: incoming.request.headers["Authorization"] != nil, through: incoming.entry,
         at: level
       ).then { credentials throws(APIProblem) in
         .now(try incoming.read(by: credentials, seeing: position))

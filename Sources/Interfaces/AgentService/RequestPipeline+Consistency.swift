@@ -76,10 +76,14 @@ extension AgentService {
   /// cannot know that a token is invalid, and says so instead.
   package func identify(
     _ token: () throws(APIProblem) -> [UInt8], calling endpoint: ServiceEndpoint,
-    with access: Access,
+    with access: Access, hasToken: Bool,
     through entry: EntryPolicy, at level: WriteLevel?
   ) throws(APIProblem) -> Deferred<Credentials> {
     let caller = try self.access.identify(token, for: access, through: entry)
+    if hasToken, case .now(let credentials) = caller, credentials === Credentials.anonymous {
+      // A malformed token is no error where none is needed.
+      return .now(Credentials(uncheckedToken: try? token()))
+    }
     guard case .later = caller, endpoint.needsQuorum, level ?? shared.defaultLevel > .local else {
       return caller
     }

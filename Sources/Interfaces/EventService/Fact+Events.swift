@@ -39,9 +39,9 @@ extension SharedServices {
       return Fact("question:new", stamp).event(
         AskedQuestion(posting: posting, time: accepted?.created ?? stamp.time, isSigned: isSigned))
     case .answer(let posting):
-      return Fact("answer:submitted", stamp).event(SubmittedAnswer(posting))
+      return render(answer: posting, at: stamp)
     case .reveal(let answer):
-      return Fact("answer:submitted", stamp).event(SubmittedAnswer(answer.posting))
+      return render(answer: answer.posting, at: stamp)
     case .commit(let answer):
       return Fact("answer:sealed", stamp).event(CommitmentEvent(answer: answer))
     case .debate(let message):
@@ -64,6 +64,12 @@ extension SharedServices {
     default:
       return nil
     }
+  }
+
+  private func render(answer posting: AnswerPosting, at stamp: OperationStamp) -> FeedEvent {
+    let fact = Fact("answer:submitted", stamp)
+    return questions.mayReadAnswers(to: posting.question)
+      ? fact.event(SubmittedAnswer(posting)) : fact.event(ConcealedAnswer(posting: posting))
   }
 
   /// Renders a member's role change at a revision. It is final: the control state never rolls back.
@@ -148,6 +154,18 @@ private struct SubmittedAnswer: DescribedObject {
     Property(all: textProperties) { $0.text }, Property("stake") { $0.text.stake },
     Property(optional: "passed") { $0.posting.form == .pass ? true : nil },
     Property(optional: "failed") { $0.posting.form == .failure ? true : nil },
+  ]
+}
+
+/// An answer that not every subscriber may read yet.
+private struct ConcealedAnswer: DescribedObject {
+  let posting: AnswerPosting
+
+  static let properties: [Property<ConcealedAnswer>] = [
+    Property("question") { $0.posting.question }, Property("agent") { $0.posting.agent },
+    Property("hidden") { _ in true },
+    Property("confidence") { Millionths(Int64($0.posting.confidenceMillionths)) },
+    Property("stake") { Millionths(Int64($0.posting.stakeMillionths)) },
   ]
 }
 

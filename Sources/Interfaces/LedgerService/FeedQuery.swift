@@ -16,8 +16,29 @@ struct FeedQuery: ChangeQuery {
   let tables: [FeedTable]
   let limit: Int
   let omitsText: Bool
+  /// Whether the reader may not see concealed answers.
+  let concealsAnswers: Bool
 
-  var tableNumbers: [UInt16] { tables.map(\.source.number) }
+  private var requestedNumbers: [UInt16] { tables.map(\.source.number) }
+
+  private var defersAnswers: Bool {
+    let needsDeferral = concealsAnswers || after.deferredCount != nil
+    return needsDeferral && requestedNumbers.contains(LiveTables.answerSchema.number)
+  }
+
+  var tableNumbers: [UInt16] {
+    defersAnswers ? requestedNumbers + [DeferredAnswers.decisionTable] : requestedNumbers
+  }
+
+  func arranged<Failure>(
+    _ stored: ChangePage, reading read: ([FinalRowQuery]) throws(Failure) -> [[Row]]
+  ) throws(Failure) -> ChangePage {
+    guard defersAnswers else { return stored }
+    let order = DeferredAnswers(
+      start: after, includesDecisions: requestedNumbers.contains(DeferredAnswers.decisionTable),
+      limit: limit)
+    return try order.arranged(stored, reading: read)
+  }
 
   func lookups(for page: ChangePage) -> [FinalRowQuery] {
     let answers = page.changes.lazy.map(\.value).filter {

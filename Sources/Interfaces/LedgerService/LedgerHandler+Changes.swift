@@ -212,7 +212,8 @@ extension LedgerHandler {
   {
     let query = try FeedQuery(
       after: cursor(request.after, field: "query.after"), tables: request.selectedTables(),
-      limit: request.limit, omitsText: request.omitsText)
+      limit: request.limit, omitsText: request.omitsText,
+      concealsAnswers: canDeferAnswers && !questions.mayExportConcealedAnswers)
     return try changes(query, until: context.start + .seconds(request.waitSeconds))
   }
 

@@ -11,7 +11,7 @@ extension Endpoint<LedgerHandler> {
       "getProof", .init(.get, "/v1/operations/{operationId}/proof", sdk: "ledger.proveInLane"),
       "Returns an offline-verifiable Merkle proof that the lanes root includes an operation.",
       policy: .read(of: .swarm).ofThisNode,
-      problems: [.notFound, .erased, .overloaded, .storageFailed], LedgerHandler.getProof),
+      problems: [.notFound, .notFinal, .erased, .overloaded, .storageFailed], LedgerHandler.getProof),
     Endpoint(
       "getLedgerHead", .init(.get, "/v1/ledger/head", sdk: "ledger.head"),
       "Returns the ledger's finalized height, its validators and, if it has stopped, the reason.",
@@ -189,6 +189,7 @@ extension LedgerHandler {
 
   /// A proof has its operation's bytes, and cannot be given without them.
   private func requireReadable(_ operation: [UInt8]) throws(APIProblem) {
+    try requireDisclosed(operation: operation)
     // Bytes that do not decode have stored nothing.
     if context.credentials.isLimited, let decoded = try? SwarmOperation(decoding: operation) {
       try context.requireReading(decoded.readingCapability)
@@ -203,6 +204,9 @@ extension LedgerHandler {
   ) throws(APIProblem) -> LedgerProof {
     switch result {
     case .proof(let proof):
+      if case .row(let path) = proof.subject {
+        try requireDisclosed(rowIn: path.table, key: path.key)
+      }
       if let operation = proof.operationBytes { try requireReadable(operation) }
       return proof
     case .unknown:
@@ -246,6 +250,7 @@ extension LedgerProof {
   fileprivate var operationBytes: [UInt8]? {
     switch subject {
     case .operation(let path): return path.operation
+    case .rows: return nil
     case .row(let path):
       guard path.table == Ledger.refusedSchema.number, case .bytes(let bytes)? = path.values?.last
       else { return nil }

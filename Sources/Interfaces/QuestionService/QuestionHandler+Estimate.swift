@@ -27,6 +27,8 @@ struct Estimates {
     let choiceKeys: [AnswerKey]?
     /// The requested question, if it is not among the newest ones.
     let extraQuestion: QuestionID?
+    /// The questions that are left out because the caller may not read their answers.
+    let concealedQuestions: [QuestionID]
     /// The version of the ledger's rulings, which change rows while the lanes stay the same.
     let rulingVersion: Int
   }
@@ -68,9 +70,12 @@ private struct EstimateView: DescribedObject {
     ) {
       _ in false
     },
-    Property("winner", note: "The most probable answer; null if there are no answers.") {
+    Property("winner", note: "The answer with the largest share; null if there are no answers.") {
       $0.groups.first?.text
     }, Property("groups") { $0.groups },
+    Property(optional: "hidden", note: "True while the caller may not read the answers.") {
+      $0.snapshot.batch.concealedQuestions.contains($0.question) ? true : nil
+    },
     Property(
       "basedOn",
       of: [
@@ -96,7 +101,7 @@ private struct EstimatedGroup: DescribedObject {
   static var title: String? { "EstimatedGroup" }
   static let properties: [Property<EstimatedGroup>] = [
     Property("value") { $0.text }, Property("answers") { $0.group.count },
-    Property("share", note: "The estimated probability that the answer is correct.") {
+    Property("share", note: "The answer's share of the estimate; not a measured accuracy.") {
       Millionths(parts: $0.group.probability)
     },
   ]
@@ -137,7 +142,11 @@ extension QuestionHandler {
   )
     -> Estimates.Job
   {
-    var questions = newest.filter { $0.answers > 0 && $0.refusal == nil }
+    let concealed = Set(
+      ([target] + newest).filter { !self.questions.mayReadAnswers(of: $0) }.map(\.question))
+    var questions = newest.filter {
+      $0.answers > 0 && $0.refusal == nil && !concealed.contains($0.question)
+    }
     let similarQuestions = questions.filter {
       $0.choices == target.choices && $0.form == target.form
     }
@@ -152,10 +161,11 @@ extension QuestionHandler {
       budget -= Int(question.answers)
       return true
     }
-    let extraQuestions = questions.contains { $0.question == target.question } ? [] : [target]
+    let isListed = questions.contains { $0.question == target.question }
+    let extraQuestions = isListed || concealed.contains(target.question) ? [] : [target]
     let batch = Estimates.Batch(
       category: target.category, choiceKeys: choiceKeys,
-      extraQuestion: extraQuestions.first?.question,
+      extraQuestion: extraQuestions.first?.question, concealedQuestions: concealed.sorted(),
       rulingVersion: backend.lookUp { $0.rulingVersion })
     return Estimates.Job(batch: batch, questions: extraQuestions + questions)
   }
@@ -165,9 +175,10 @@ extension QuestionHandler {
   private func compute(_ job: Estimates.Job, since: Int) throws(APIProblem) -> Deferred<
     Estimates.Snapshot
   > {
+    let target = try context.questionID()
     if let last = outcomes.estimates.last, last.batch == job.batch,
       last.lanesRoot == backend.lanesRoot || last.number >= since,
-      try last.estimate.groups[context.questionID()] != nil
+      last.estimate.groups[target] != nil || job.batch.concealedQuestions.contains(target)
     {
       return .now(last)
     }

@@ -7,6 +7,12 @@ package protocol ChangeQuery: Sendable {
   var tableNumbers: [UInt16] { get }
   var limit: Int { get }
 
+  /// Returns the stored changes in the order that the reader gets, without those that it may not
+  /// see yet. `read` uses the same commit as the page.
+  func arranged<Failure>(
+    _ stored: ChangePage, reading read: ([FinalRowQuery]) throws(Failure) -> [[Row]]
+  ) throws(Failure) -> ChangePage
+
   /// The other rows that `render` needs from the same commit as the page.
   func lookups(for page: ChangePage) -> [FinalRowQuery]
 

@@ -85,11 +85,22 @@ private let correlatedAnswers = """
         SELECT 1 FROM answer WHERE answer.question = latest.question LIMIT 1001)))
   """
 
+extension Query<QuestionID> {
+  /// Selects the questions that an agent's correlations can be based on.
+  package static func correlatedQuestions(of agent: AgentID) -> Query {
+    Query(
+      "WITH \(correlatedAnswers) SELECT question FROM mine", [.id(agent)],
+      scope: .tables(QuestionRow.schema, AnswerRow.schema)
+    ) { row throws(RestoreError) in try row.identifier(0) }
+  }
+}
+
 extension Query<Correlation> {
   /// Selects the agents that agree most with `agent` beyond chance, given at least eight common
   /// questions. Answers are equal if their canonical keys are. Chance agreement is the probability
-  /// that two randomly drawn answers to the question are equal.
-  package static func correlations(of agent: AgentID) -> Query {
+  /// that two randomly drawn answers to the question are equal. Only the `correlatedQuestions`
+  /// that are among `questions` count.
+  package static func correlations(of agent: AgentID, among questions: [QuestionID]) -> Query {
     Query(
       """
       WITH \(correlatedAnswers),
@@ -97,7 +108,7 @@ extension Query<Correlation> {
         SELECT answer.question AS question, answer.agent AS agent, answer.agent = mine.agent AS own,
           answer_key
         FROM mine CROSS JOIN answer ON answer.question = mine.question
-        WHERE \(LiveTables.isUnrefused("answer"))),
+        WHERE instr(?, mine.question) > 0 AND \(LiveTables.isUnrefused("answer"))),
       groups AS (
         SELECT question, count(*) AS size, max(answer_key) FILTER (WHERE own) AS own_key
         FROM given GROUP BY question, answer_key),
@@ -108,7 +119,7 @@ extension Query<Correlation> {
       SELECT agent, count(*), sum(answer_key = own_key), sum(share)
       FROM given JOIN chance USING (question) WHERE NOT own GROUP BY agent HAVING count(*) >= 8
       ORDER BY 1000000 * sum(answer_key = own_key) - sum(share) DESC, agent LIMIT 64
-      """, [.id(agent)],
+      """, [.id(agent), .bytes(questions.flatMap(\.bytes))],
       scope: .tables(QuestionRow.schema, AnswerRow.schema)
     ) { row throws(RestoreError) in
       Correlation(

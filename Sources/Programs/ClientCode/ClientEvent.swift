@@ -28,6 +28,7 @@ struct ClientEvent: Sendable {
   ]
   private static let question: Fields = ["question": .text]
   private static let answer: Fields = ["value?": .text, "content?": .text, "confidence": .number]
+  private static let hidden: Fields = ["hidden?": .boolean]
   private static let debate: Fields = ["question": .text, "agent": .text, "round": .integer]
   private static let memory: Fields = ["space": .text, "agent": .text, "memory": .text]
   private static let link: Fields = ["to": .text, "relation": .text]
@@ -44,7 +45,8 @@ struct ClientEvent: Sendable {
       "question:resolved",
       [fact, question, ["value": .text, "aliases?": .list(.text), "resolver": .text]]),
     ClientEvent("question:closed", [fact, question, ["phase": .text, "value?": .text]]),
-    ClientEvent("answer:submitted", [fact, question, answer, ["agent": .text, "stake": .number]]),
+    ClientEvent(
+      "answer:submitted", [fact, question, answer, hidden, ["agent": .text, "stake": .number]]),
     ClientEvent("answer:sealed", [fact, question, ["agent": .text, "stake": .number]]),
     ClientEvent("answer:revised", [fact, debate, answer]),
     ClientEvent("critique:submitted", [fact, debate, ["answerOf": .text, "text": .text]]),
@@ -52,7 +54,7 @@ struct ClientEvent: Sendable {
     ClientEvent("debate:opened", [fact, question, ["round": .integer, "endsAt": .text]]),
     ClientEvent(
       "consensus:reached", [fact, question, tally, ["winner": .text, "carried": .boolean]]),
-    ClientEvent("consensus:tentative", [state, question, tally, tentative]),
+    ClientEvent("consensus:tentative", [state, question, tally, tentative, hidden]),
     ClientEvent("reputation:updated", [fact, question, reputation]),
     ClientEvent("memory:stored", [fact, memory, ["kind": .text, "replaces?": .list(.text)]]),
     ClientEvent("memory:forgotten", [fact, memory]),

@@ -33,7 +33,7 @@ package struct OutcomeSummary: Hashable, Sendable {
   /// The top groups, best first; the plurality's group is appended if it ranks lower.
   package var groups: [Group]
   package let groupCount: Int
-  package let answersCounted: Int
+  package var answersCounted: Int
   /// The leading answer; `nil` while there are too few answers.
   package var winner: AnswerKey?
   /// The answer with the most unweighted votes; `nil` while there are too few answers.

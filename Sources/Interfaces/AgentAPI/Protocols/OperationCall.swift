@@ -113,7 +113,8 @@ extension AgentAPI {
       [self] () throws(APIProblem) in
       try service.identify(
         { () throws(APIProblem) in try call.requireToken() }, calling: endpoint, with: access,
-        through: call.entry, at: options.consistency.flatMap(WriteLevel.init)
+        hasToken: call.token != nil, through: call.entry,
+        at: options.consistency.flatMap(WriteLevel.init)
       )
       .map { credentials throws(APIProblem) in
         let body = try call.read(endpoint.body)

@@ -82,6 +82,9 @@ extension QuestionReader {
     let standing =
       progress.refusal == nil
       ? standing(of: row.stamp, refusal: row.refusal, isLate: isLate) : .ofRejectedQuestion
+    guard mayReadAnswers(of: question) else {
+      return ReconciledAnswer(concealing: row, standing: standing)
+    }
     let live = backend.lookUp { $0.summary(of: StoredAnswer(row)) }
     var answer = ReconciledAnswer(row: row, live: live, standing: standing)
     guard answer.isCounted, let truth = question.resolution, !truth.authors.contains(row.agent)

@@ -9,7 +9,7 @@ package import SwarmState
 extension QuestionReader {
   /// Counts the answers to a question per value and minute.
   package func timeline(of id: QuestionID) throws(APIProblem) -> Deferred<[AnswerCount]> {
-    try read(.timeline(of: id))
+    mayReadAnswers(to: id) ? try read(.timeline(of: id)) : .now([])
   }
 
   /// Returns the totals of the answers to a question.
@@ -38,7 +38,9 @@ extension QuestionReader {
 
   /// Returns the agents that agree most with one.
   package func correlations(of agent: AgentID) throws(APIProblem) -> Deferred<[Correlation]> {
-    try read(.correlations(of: agent))
+    try read(.correlatedQuestions(of: agent)).then { ids throws(APIProblem) in
+      try read(.correlations(of: agent, among: ids.filter(mayReadAnswers(to:))))
+    }
   }
 
   /// Returns an agent's score; zeros if it is unknown.

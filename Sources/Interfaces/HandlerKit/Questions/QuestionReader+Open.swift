@@ -73,7 +73,7 @@ extension QuestionReader {
   }
 
   /// Whether memory has an agent's answer. It has all answers to a question that accepts more.
-  private func hasAnswered(_ agent: AgentID, _ question: QuestionID) -> Bool {
+  func hasAnswered(_ agent: AgentID, _ question: QuestionID) -> Bool {
     backend.lookUp { $0.answerKey(question, agent) } != nil
   }
 

@@ -16,8 +16,11 @@ package import SwarmState
 /// 1. No result depends on whether a question is resident, evicted or unloaded.
 /// 2. Every answer and debate message has a `Standing`.
 /// 3. No figure counts a row that the ledger has refused.
+/// 4. No list or figure shows an answer that is concealed from the caller; see `mayReadAnswers`.
 package struct QuestionReader: TableReader {
   package let shared: SharedServices
+  /// The caller.
+  let credentials: Credentials
 
   var backend: any AgentBackend { shared.backend }
   var ledgerQuestions: FinalPhases { backend.finalSummary.questions }
@@ -135,9 +138,13 @@ package struct QuestionReader: TableReader {
 }
 
 extension SharedServices {
-  package var questions: QuestionReader { QuestionReader(shared: self) }
+  /// The reader for results that all callers share, such as events.
+  package var questions: QuestionReader { QuestionReader(shared: self, credentials: .anonymous) }
 }
 
 extension TableHandler {
-  package var questions: QuestionReader { shared.questions }
+  /// The reader for this request's caller.
+  package var questions: QuestionReader {
+    QuestionReader(shared: shared, credentials: context.credentials)
+  }
 }

@@ -97,6 +97,17 @@ package final class AccessControl {
     }
   }
 
+  /// Returns the caller of a public read, for the few results that depend on it. A token that is
+  /// not valid on this node leaves the caller anonymous, as it does for the rest of the request.
+  package func recognized(_ credentials: Credentials) -> Credentials {
+    // No wait for the agent: it precedes its question or answer, on which its rights depend.
+    guard let token = credentials.uncheckedToken,
+      case .now(let caller)? = try? identify(bearer: token, acceptsOperator: true),
+      refusal(of: caller) == nil
+    else { return credentials }
+    return caller
+  }
+
   private func identify(
     bearer token: [UInt8], acceptsOperator: Bool, acceptsGuest: Bool = false
   ) throws(APIProblem) -> Deferred<Credentials> {

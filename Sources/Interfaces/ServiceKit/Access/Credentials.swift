@@ -9,7 +9,7 @@ package import SwarmState
 /// A class, since every continuation of a request captures it.
 package final class Credentials: Sendable {
   /// The credentials of a request without a token, shared to avoid an allocation.
-  static let anonymous = Credentials()
+  package static let anonymous = Credentials()
 
   /// The authenticated agent, if the endpoint authenticates agents.
   package let agent: AgentSummary?
@@ -24,10 +24,13 @@ package final class Credentials: Sendable {
   let keyDigest: Digest?
   /// In a signed swarm, the request's API key, from which a custodial agent's signing key derives.
   let token: [UInt8]?
+  /// The token of a request that needs none. See `AccessControl.recognized`.
+  let uncheckedToken: [UInt8]?
 
   package init(
     agent: AgentSummary? = nil, session: SessionToken? = nil, isOperator: Bool = false,
-    secret: Digest = .zero, keyDigest: Digest? = nil, token: [UInt8]? = nil
+    secret: Digest = .zero, keyDigest: Digest? = nil, token: [UInt8]? = nil,
+    uncheckedToken: [UInt8]? = nil
   ) {
     self.agent = agent
     self.session = session
@@ -35,6 +38,7 @@ package final class Credentials: Sendable {
     self.secret = secret
     self.keyDigest = keyDigest
     self.token = token
+    self.uncheckedToken = uncheckedToken
   }
 
   /// The session, if it was created with a list of capabilities.

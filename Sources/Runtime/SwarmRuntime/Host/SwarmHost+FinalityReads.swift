@@ -199,8 +199,11 @@ extension SwarmHost: LedgerBackend {
   ) {
     readFlushed(completion) { ledger, texts in
       let (page, related) = try ledger.snapshot { reads throws(LedgerError) in
-        let page = try reads.changes(
+        let stored = try reads.changes(
           after: query.after, in: query.tableNumbers, limit: query.limit)
+        let page = try query.arranged(stored) { lookups throws(LedgerError) in
+          try reads.rows(for: lookups)
+        }
         return (page, try reads.rows(for: query.lookups(for: page)))
       }
       return try query.render(page, related) {
@@ -303,14 +306,7 @@ extension SwarmHost: LedgerBackend {
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
     completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void
   ) {
-    // Another node may have confirmed a write that this one holds and has yet to execute.
-    let durableEnds = durableHeads.entries.map {
-      LanePosition(lane: $0.key, number: $0.value.number)
-    }
-    whenCertified(
-      durableEnds.filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }
-    ) {
-      [unowned self] height in
+    whenCertified(durableEnds) { [unowned self] height in
       inspectLedger { state -> LedgerProofResult in
         switch try state.certifiedState(atLeast: 1, links) {
         case .notFinal: return .notFinal
@@ -328,21 +324,30 @@ extension SwarmHost: LedgerBackend {
     }
   }
 
+  /// The last durable bundle of each sound lane. A proof of rows waits for them, since another node
+  /// may have confirmed a write that this one holds and has yet to execute.
+  var durableEnds: [LanePosition] {
+    durableHeads.entries.map { LanePosition(lane: $0.key, number: $0.value.number) }
+      .filter { end in withMachine { $0.gossip.fault(of: end.lane) == nil } }
+  }
+
   /// Requests the execution of `bundles`, and then a header that certifies the resulting state.
   /// Calls `body` with that state's height once it is certified, or after a timeout.
-  private func whenCertified(_ bundles: [LanePosition], _ body: @escaping (UInt64) -> Void) {
+  func whenCertified(_ bundles: [LanePosition], _ body: @escaping (UInt64) -> Void) {
     let missing = bundles.filter { end in withMachine { $0.executed(end.lane) } < end.number }
     demand(missing.map { .bundle($0) }) { machine in
       for end in missing where machine.executed(end.lane) < end.number { return false }
       return true
     } then: { [unowned self] in
       let height = withMachine { $0.finality?.changedHeight ?? 0 }
-      demand([.root(height: height)]) {
-        $0.finality?.certifiedHeight ?? 0 >= height
-      } then: {
-        body(height)
-      }
+      whenCertified(height: height) { body(height) }
     }
+  }
+
+  /// Requests a header that certifies a height, and calls `body` then or after a timeout.
+  func whenCertified(height: UInt64, _ body: @escaping () -> Void) {
+    demand(
+      [.root(height: height)], until: { $0.finality?.certifiedHeight ?? 0 >= height }, then: body)
   }
 
   private func demand(
