@@ -403,7 +403,7 @@ let runtime: [Target] = [
       "LaneStorage", "LedgerStorage", "MembershipCore", "Memories", "MemoryCore", "MemoryStorage",
       "Merkle", "NodeCore", "Operations", "Platform", "Primitives", "QUICTransport", "RaftCore",
       "Reactor", "Records", "ServiceKit", "SnapshotCore", "SwarmBackend", "SwarmQueries",
-      "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire", "PanelCore",
+      "SwarmState", "Telemetry", "TextSearch", "VoteStorage", "Wire", "PanelCore", "ProofFiles",
     ]),
 ]
 

@@ -21,6 +21,25 @@ struct LedgerRouteTests {
     ledger = http.finality
   }
 
+  @Test func `a question's receipt is its decision, or says why there is none`() {
+    let asker = http.register("Asker")
+    let id = http.post("/v1/questions", token: asker.token, body).json["id"]?.string ?? ""
+    let path = "/v1/questions/\(id)/receipt"
+    let receipt = http.get(path).json
+    #expect(receipt["format"]?.string == ProofFile.decisionFormat)
+    #expect(receipt["question"]?.string == id && receipt["proof"]?["rows"] == [])
+    #expect(http.get("\(path)?format=verdict").status == 422)
+    #expect(http.get("/v1/questions/\(Self.unknown)/receipt").problem == "not-found")
+    let refusals: [(DecisionProofResult, String)] = [
+      (.notSettled, "not-final"), (.notFinal, "not-final"),
+      (.partlyErased(AgentID(high: 1, low: 1)), "erased"),
+    ]
+    for (result, problem) in refusals {
+      ledger.decisionResponse = result
+      #expect(http.get(path).problem == problem)
+    }
+  }
+
   private static let unknown = "00000000-0000-0000-0000-000000000001"
   private static let reads = [
     "/v1/ledger/head", "/v1/ledger/blocks", "/v1/ledger/blocks/1", "/v1/ledger/epochs",

@@ -43,8 +43,7 @@ struct ReadMatrixTests {
       // An agent whose answer was refused cannot answer again, so this one has given none.
       let agent = target.hasSuffix("/work") ? 6 : 2
       let reply = http.get(target, token: ReadScenario.token(of: agent))
-      // Only a signed swarm has receipts.
-      #expect(reply.status == (target.contains("/receipt") ? 422 : 200), "\(target): \(reply.text)")
+      #expect(reply.status == 200, "\(target): \(reply.text)")
       responses[target] = reply.json.removing(fields: ["asOf", "eventsAfter"])
     }
     return responses

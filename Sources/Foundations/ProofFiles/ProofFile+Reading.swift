@@ -39,6 +39,12 @@ extension LedgerProof {
     let subject: LedgerProofSubject
     if let operation = reader.optional("operation") {
       subject = .operation(try OperationPath(operation))
+    } else if value["rows"] != nil {
+      var paths: [FinalRowPath] = []
+      for entry in try reader.list("rows", max: LedgerProof.rowsMax) {
+        paths.append(try FinalRowPath(entry.value))
+      }
+      subject = .rows(paths)
     } else {
       subject = .row(try FinalRowPath(try reader.value("row")))
     }

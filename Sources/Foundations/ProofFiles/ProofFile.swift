@@ -17,6 +17,7 @@ package enum ProofFile {
   package static let receiptFormat = "swarmoracle.receipt/1"
   package static let consultationFormat = "swarmoracle.consultation/1"
   package static let verdictFormat = "swarmoracle.verdict/1"
+  package static let decisionFormat = "swarmoracle.decision/1"
   package static let ledgerFormat = "swarmoracle.ledger/1"
 
   /// The JSON parser's limits for one file.
@@ -73,6 +74,11 @@ extension JSONWriter {
     case .row(let path):
       key("row")
       write(path)
+    case .rows(let paths):
+      key("rows")
+      beginArray()
+      for path in paths { write(path) }
+      endArray()
     }
     endObject()
   }

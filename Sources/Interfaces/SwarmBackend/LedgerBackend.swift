@@ -47,6 +47,9 @@ package protocol LedgerBackend: ReceiptBackend {
   func ledgerProof(
     ofRowIn table: UInt16, key: [ColumnValue], links: HandoverLinks,
     completion: @escaping (Result<LedgerProofResult, ReadFault>) -> Void)
+  /// Builds the proof of all rows that the receipt of a question's decision has.
+  func decisionProof(
+    on question: QuestionID, completion: @escaping (Result<DecisionProofResult, ReadFault>) -> Void)
 
   /// Reads a page of the change feed.
   func changes(
@@ -133,6 +136,18 @@ package struct LedgerHead: Hashable, Sendable {
     self.executedRoot = executedRoot
     self.provenHeight = provenHeight
   }
+}
+
+/// The result of a request for a decision's proof.
+package enum DecisionProofResult: Hashable, Sendable {
+  /// The proof.
+  case proof(LedgerProof)
+  /// This node's ledger has not ended the question, or no longer has it.
+  case notSettled
+  /// No final block certifies its current rows yet.
+  case notFinal
+  /// The rows still have a text of this erased agent.
+  case partlyErased(AgentID)
 }
 
 /// The result of a proof request.

@@ -23,6 +23,7 @@ final class SampleLedger: LedgerBackend {
   var stopReason: String?
   var fault: ReadFault?
   var proofResponse: LedgerProofResult?
+  var decisionResponse: DecisionProofResult?
   /// Proposed validator set changes.
   var changes: [ProposedChange] = []
   /// The events of executed blocks, in order.
@@ -174,6 +175,12 @@ final class SampleLedger: LedgerBackend {
       table: table, key: key, values: key + [.null, .text("t"), .integer(.min)],
       path: TrieProof(siblings: [.zero], terminal: .other(key: .zero, value: .zero)))
     complete(proofResponse ?? .proof(proof(.row(path), links)), completion)
+  }
+
+  func decisionProof(
+    on question: QuestionID, completion: @escaping (Result<DecisionProofResult, ReadFault>) -> Void
+  ) {
+    complete(decisionResponse ?? .proof(proof(.rows([]), .changes)), completion)
   }
 
   private(set) var signedReceiptCount = 0

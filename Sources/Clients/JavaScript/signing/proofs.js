@@ -43,7 +43,7 @@ export function listOf(value) {
 }
 
 /** Verifies the roots of a proof, and returns its height and the validators of that time.
- * @param {Fields} proof @param {"row" | "operation"} subject @param {Genesis} genesis */
+ * @param {Fields} proof @param {"row" | "rows" | "operation"} subject @param {Genesis} genesis */
 export async function provenState(proof, subject, genesis) {
   verify(proof.chain === genesis.chain, "this is the pinned chain; after a restore, run signing-key update");
   verifyFields(proof, `format chain height rowsRoot lanesRoot handovers headers certificate ${subject}`);
@@ -73,6 +73,8 @@ export function rowValues(row, root, table, key) {
   } else if (ending.kind === "other") {
     verify(exact(ending.key) !== place, "the row is absent");
     node = blake("trie.leaf.v1", ending.key, exact(ending.value));
+  } else {
+    verify(ending.kind === "empty", "the row is absent");
   }
   verify(listOf(siblings).length <= 256, "the path fits the key");
   const path = bytesOf(place);

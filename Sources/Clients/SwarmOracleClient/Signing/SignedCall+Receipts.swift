@@ -14,9 +14,16 @@ extension SignedCall {
     return (try verdictReceipt(json, of: subject), json)
   }
 
-  /// Returns the receipt that the call asks for, of a verdict or of a consultation's record.
+  /// Returns the receipt that the call asks for: of a decision, of a verdict, or of a
+  /// consultation's record.
   func wholeReceipt(of subject: [UInt8]) throws -> JSONValue {
     let json = try client.sendUnverified("GET", path, nil, key: nil, retryPolicy: retryPolicy)
+    if path.contains("format=decision") {
+      guard try DecisionReceipt(json, trust).decision.question.id.bytes == subject else {
+        throw VerificationFailure("the receipt is of another question")
+      }
+      return json
+    }
     let wantsRecord = path.contains("/consultations/") && !path.contains("format=2")
     let isWhole =
       try wantsRecord

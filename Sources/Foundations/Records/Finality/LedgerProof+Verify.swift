@@ -40,6 +40,7 @@ extension LedgerProof {
     switch subject {
     case .operation(let path): try path.check(under: lanesRoot)
     case .row(let path): try path.check(under: rowsRoot, tables: tables)
+    case .rows(let paths): for path in paths { try path.check(under: rowsRoot, tables: tables) }
     }
     return ProvenState(
       height: height, executedRoot: first.executedRoot, block: last.reference,

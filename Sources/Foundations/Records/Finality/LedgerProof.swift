@@ -47,6 +47,8 @@ package enum LedgerProofSubject: Hashable, Sendable {
   case operation(OperationPath)
   /// A row is present in or absent from a table.
   case row(FinalRowPath)
+  /// Several rows are present or absent at one height.
+  case rows([FinalRowPath])
 }
 
 /// A row or its absence, with its Merkle path to the row root.
@@ -108,6 +110,8 @@ package struct LedgerProof: Hashable, Sendable {
   package static let headersMax = 1_024
   /// The maximum number of handovers per proof.
   package static let handoversMax = 16_384
+  /// The maximum number of rows per proof.
+  package static let rowsMax = 1_024
 
   package var chain: ChainID
   /// The executed height that the first header certifies.

@@ -70,6 +70,7 @@ extension LedgerProof: Response {
       .init("lanesRoot", Digest.shape), .init("handovers", [EpochHandover].shape),
       .init("headers", .list(.hexadecimal(440))), .init("certificate", Certificate?.shape),
       .init("operation", operation, isOptional: true), .init("row", row, isOptional: true),
+      .init("rows", .list(row), isOptional: true),
     ]))
   package func write(to writer: inout JSONWriter) { writer.write(self) }
 }

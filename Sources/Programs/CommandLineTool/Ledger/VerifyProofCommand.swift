@@ -16,7 +16,7 @@ enum VerifyProofCommand {
     summary: "Verify a proof or a receipt offline against the genesis", usage: "FILE",
     details: """
       FILE is a response from /v1/proofs/operation, /v1/proofs/row,
-      or the receipt of an operation, a question or a consultation, which is recounted;
+      or the receipt of a question, an operation or a consultation, which is recounted;
       - reads standard input. No node is contacted. Exits 1 if the proof is invalid.
       """,
     options: [LedgerArguments.genesis, .output], positionalMax: 1,
@@ -48,7 +48,12 @@ enum VerifyProofCommand {
 
   /// The facts that a verified file proves.
   private struct Report {
+    private static let controls: [ClosedRange<UInt32>] = [
+      0...0x1F, 0x7F...0x9F, 0x2028...0x202E, 0x2066...0x2069,
+    ]
+
     private var lines: [(name: String, value: String)] = []
+    private var decision: ProvenDecision?
 
     init(
       _ bytes: [UInt8], _ genesis: Genesis, _ trust: LedgerTrust
@@ -69,6 +74,10 @@ enum VerifyProofCommand {
         try file.receipt.verify(trust.chain, with: file.proof)
         add(file.receipt, isInitialMember: genesis.voter(file.receipt.node) != nil)
         if let proof = file.proof { add(proof, try proof.verify(trust, tables: Ledger.schemas)) }
+      case ProofFile.decisionFormat:
+        let receipt = try DecisionReceipt(value, trust)
+        decision = receipt.decision
+        add(receipt.state)
       case ProofFile.verdictFormat: add(try VerdictReceipt(value, trust))
       case ProofFile.consultationFormat:
         let verified = try VerifiedConsultation(value, trust)
@@ -121,13 +130,16 @@ enum VerifyProofCommand {
       case .operation(let path):
         lines.append(("final", "operation \(path.identifier)"))
         lines.append(("bytes", Hexadecimal.text(path.operation)))
-      case .row(let path):
-        let columns = path.values ?? path.key
-        let name = path.values == nil ? "no row of table" : "row of table"
-        lines.append(
-          ("final", "\(name) \(path.table): " + columns.map(Report.text).joined(separator: ", ")))
+      case .row(let path): lines.append(("final", Report.text(path)))
+      case .rows(let paths):
+        lines.append(("final", paths.map { Report.text($0) }.joined(separator: "; ")))
       }
       add(state)
+    }
+
+    private static func text(_ path: FinalRowPath) -> String {
+      let columns = (path.values ?? path.key).map { text($0) }.joined(separator: ", ")
+      return "\(path.values == nil ? "no row" : "row") of table \(path.table): \(columns)"
     }
 
     private mutating func add(_ state: ProvenState) {
@@ -149,16 +161,17 @@ enum VerifyProofCommand {
       }
     }
 
-    /// Replaces terminal control characters in untrusted text.
+    /// Replaces the characters of untrusted text that control a terminal, end a line or reorder it.
     private static func printable(_ text: String) -> String {
       String(
         text.unicodeScalars.map { scalar in
-          let isControl = scalar.value < 0x20 || (0x7F..<0xA0).contains(scalar.value)
+          let isControl = controls.contains { $0.contains(scalar.value) }
           return isControl ? "?" : Character(scalar)
         })
     }
 
     func text(_ console: Console) -> String {
+      let lines = (decision.map { DecisionText($0).lines } ?? []) + lines
       let width = lines.map(\.name.count).max() ?? 0
       return console.colored("proof is valid", .green) + "\n"
         + lines.map { line in
@@ -169,7 +182,7 @@ enum VerifyProofCommand {
 
     var json: JSONValue {
       .object(
-        [JSONMember(key: "holds", value: .bool(true))]
+        [JSONMember(key: "holds", value: .bool(true))] + (decision?.json.object ?? [])
           + lines.map { JSONMember(key: Report.key($0.name), value: .string($0.value)) })
     }
 

@@ -1,6 +1,7 @@
 internal import Merkle
 internal import ExecutionCore
 internal import LedgerStorage
+internal import Primitives
 internal import Records
 
 /// A state with its proof of finality.
@@ -54,6 +55,22 @@ extension ExecutionState {
     try history.prove(
       table: table, key: key, atHeight: state.roots.height, in: ledger
     ) { try unflushed.row(table: table, key: key, over: database.reads).map(lanes.complete) }
+  }
+
+  /// Proves rows at the newest certified height; `nil` unless they are the same there and now.
+  func proof(of entries: [RecordedRows.Entry]) throws -> LedgerProof? {
+    guard case .certified(let state) = try certifiedState(atLeast: 1, .changes) else { return nil }
+    var paths: [FinalRowPath] = []
+    for entry in entries {
+      let trieKey = Row.trieKey(table: entry.table, entry.key)
+      guard try ledger.trie.value(of: trieKey) == entry.row?.digest else { return nil }
+      let path = try history.prove(
+        table: entry.table, key: entry.key, atHeight: state.roots.height, in: ledger
+      ) { entry.row }
+      guard let path, try isCurrent(path) else { return nil }
+      paths.append(path)
+    }
+    return state.proof(.rows(paths))
   }
 
   /// Whether a row has not changed since the state that a path shows.

@@ -89,10 +89,8 @@ class Nodes:
 
     def use_key(self, source: str | os.PathLike[str]) -> None:
         """Takes the swarm, the token and the signing key from a key file's path or text."""
-        try:
-            from ._signing.key import load
-        except ImportError as error:
-            raise ImportError("a signing key needs PyNaCl: install swarmoracle[signing]") from error
+        from ._signing.key import load
+
         self.key, self._token = load(source)
         self.swarm = self.key.swarm
         # It verifies its chain instead, since the first node could lie.

@@ -1,1 +1,1 @@
-"""Signing and verification for signed swarms (docs/protocol/signatures.md). Needs the extra `signing`."""
+"""Signing and verification for signed swarms (docs/protocol/signatures.md)."""

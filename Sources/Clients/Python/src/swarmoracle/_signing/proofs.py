@@ -44,7 +44,7 @@ def little_endian(number: int, size: int = 8) -> bytes:
 
 
 def proven_state(proof: Fields, subject: str, chain: bytes, validators: Sequence[str]) -> ProvenState:
-    """Verifies the roots of a proof, whose `subject` is `row` or `operation`."""
+    """Verifies the roots of a proof, whose `subject` is `row`, `rows` or `operation`."""
     require(proof["chain"] == chain.hex(), "this is the pinned chain; after a restore, run signing-key update")
     require_fields(proof, f"format chain height rowsRoot lanesRoot handovers headers certificate {subject}")
     header, validators = _certified_header(proof, chain, validators)
@@ -68,6 +68,7 @@ def row_values(row: Fields, root: str, table: int, key: list[Fields]) -> list[An
         require(unhex(ending["key"]) != place, "the row is absent")
         node = blake("trie.leaf.v1", unhex(ending["key"]), unhex(ending["value"]))
     else:
+        require(ending["kind"] == "empty", "the row is absent")
         node = bytes(32)
     for depth, sibling in reversed(list(enumerate(reversed(_list(row["siblings"]))))):
         pair = [node, unhex(sibling)]
