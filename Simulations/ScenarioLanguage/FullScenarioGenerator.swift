@@ -35,7 +35,7 @@ package struct FullScenarioGenerator {
     Feature(variants: ["swarms 2", "swarms 2", "queue"], createsSwarms: true),
     Feature(variants: ["retention 2s", "retention 2s all"], createsSwarms: true),
     Feature(variants: ["moving 3", "signed"], nodesMin: 4, createsSwarms: true),
-    Feature(variants: ["panels", "everything"]),
+    Feature(variants: ["panels", "decisions", "everything"]),
   ]
 
   private static let nodeCounts = [1, 1, 2, 3, 3, 3, 3, 4, 4, 4, 4, 5, 5, 5, 6, 7]

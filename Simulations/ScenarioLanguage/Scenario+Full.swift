@@ -23,7 +23,7 @@ package enum Lie: String, CaseIterable, Sendable {
 extension Scenario {
   /// A feature that a statement of one word turns on.
   package enum Feature: String, CaseIterable, Sendable {
-    case encrypted, backups, panels, queue, everything
+    case encrypted, backups, panels, decisions, queue, everything
   }
 
   /// The requests for which the agents of `defaults` choose `local` after all. Their checks stay

@@ -96,8 +96,8 @@ extension Scenario {
       "unknown statement '\(word)'; use nodes, region, swarms, duration, network, distance, "
         + "clients, defaults, commands, probes, followers, clock, disk, relays, late, finality, "
         + "questions, rules, outdated, protocol, memories, history, retention, moving, signed, "
-        + "encrypted, backups, panels, queue, everything, procedure, seed, from, chaos, expect, or "
-        + "'at TIME FAULT'")
+        + "encrypted, backups, panels, decisions, queue, everything, procedure, seed, from, chaos, "
+        + "expect, or 'at TIME FAULT'")
   }
 
   private mutating func readFinality(_ reader: inout WordReader) throws(ScenarioError) {

@@ -14,16 +14,19 @@ struct FeedCoverageTests {
       ["question": "id", "close_after": "close_after_answers", "words": "limit_newcomers"]
     ),
     "question_labels": ("questions", ["question": "id"]),
+    "question_rule": ("questions", ["question": "id"]),
     "answer": ("answers", ["time": "created_at"]),
     "debate_word": ("debates", ["time": "created_at"]),
     "resolution": ("truths", ["time": "created_at"]),
     "resolution_alias": ("truths", [:]),
     "resolution_correction": ("truths", ["corrections": "replaced"]),
+    "resolution_details": ("truths", [:]),
     "question_state": ("outcomes", ["ends": "decided_at", "winner": "winner_key"]),
     "question_outcome": ("outcomes", ["answer_key": "decided_key"]),
     "verification": ("outcomes", ["time": "verified_at"]),
     "decision": ("decisions", ["time": "decided_at"]),
     "decision_part": ("weights", ["bytes": "votes"]),
+    "result": ("decisions", ["agent": "representative"]),
     "panel_outcome": ("consultations", ["consultation": "id", "record": "members"]),
     "consultation_alias": ("consultations", ["consultation": "id", "aliases": "members"]),
   ]
@@ -42,6 +45,8 @@ struct FeedCoverageTests {
     (["question_tag.*"], "an index of question_labels"),
     (["held_stake.*"], "it is released before its question expires"),
     (["erased_answer.*"], "erasures has the notice"),
+    (["result.round"], "debates has the representative's revision"),
+    (["truth_value.*"], "derived from the ground truth and the question's type"),
     (["displaced_ask.*"], "an index of refused"),
     (["refused.*", "refused_answer.*", "refused_index.*"], "rejected writes had no effect"),
   ]

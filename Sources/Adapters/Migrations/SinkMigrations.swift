@@ -32,7 +32,7 @@ package enum SinkMigrations {
       sql(initialTables, \.creation) + totals,
       sql(addedTables, \.creation) + sql(extendedTables, \.additions) + decisions,
       lostRows + sql(["answers"]) { $0.loss(where: isRepeated) + ";" },
-      respondents, labels,
+      respondents, labels, results,
     ]
   }
 
@@ -122,5 +122,21 @@ package enum SinkMigrations {
     UPDATE lost_rows SET data = '{"replaced": null, "corrected_by": null, "corrected_at": null}'
       || data WHERE table_name = 'truths';
     UPDATE export_cursor SET version = 5;
+    """
+
+  private static let results = """
+    ALTER TABLE questions ADD IF NOT EXISTS rule text, ADD IF NOT EXISTS votes_required bigint,
+      ADD IF NOT EXISTS schema text;
+    ALTER TABLE truths ADD IF NOT EXISTS reason text, ADD IF NOT EXISTS content text;
+    ALTER TABLE decisions ADD IF NOT EXISTS decided boolean, ADD IF NOT EXISTS supporters bigint,
+      ADD IF NOT EXISTS representative uuid, ADD IF NOT EXISTS value text,
+      ADD IF NOT EXISTS fields text;
+    UPDATE lost_rows SET data = '{"rule": null, "votes_required": null, "schema": null}' || data
+      WHERE table_name = 'questions';
+    UPDATE lost_rows SET data = '{"reason": null, "content": null}' || data
+      WHERE table_name = 'truths';
+    UPDATE lost_rows SET data = '{"decided": null, "supporters": null, "representative": null}'
+      || '{"value": null, "fields": null}'::jsonb || data WHERE table_name = 'decisions';
+    UPDATE export_cursor SET version = 6;
     """
 }

@@ -174,9 +174,9 @@ package enum QuestionPhase: UInt8, CaseIterable, Sendable {
   case open = 1
   /// The answers disagreed, and their agents are exchanging arguments.
   case debating = 2
-  /// One answer holds more than two thirds of the weight.
+  /// One answer has met the question's rule.
   case consensus = 3
-  /// No answer reached a supermajority.
+  /// No answer has met the question's rule.
   case closed = 4
   /// Ground truth was declared.
   case verified = 5

@@ -88,23 +88,36 @@ package struct TentativeOutcome: Hashable, Sendable {
 
   package let state: State
   /// The groups of equal answers, best first.
-  package let groups: [AnswerGroup]
+  package private(set) var groups: [AnswerGroup]
   /// The winning answer; `nil` while there are too few answers.
-  package let winner: AnswerKey?
+  package private(set) var winner: AnswerKey?
   /// The first group's lead over the second, in millionths of the total, rounded down.
-  package let marginMillionths: UInt32
+  package private(set) var marginMillionths: UInt32
   /// The winner of an unweighted vote, for comparison; `nil` while there are too few answers.
   package let plurality: AnswerKey?
   /// Whether all answers counted equally because no agent's track record carried weight.
   package let usedEqualVotes: Bool
-  /// Whether the first group holds more than two thirds of the total, without the answers that
-  /// are left out.
+  /// Whether the first group meets the question's `VoteThreshold`, without the answers that are
+  /// left out.
   package private(set) var hasSupermajority: Bool
   /// The answers of the first group that joined it by a `Guess`, and are left out.
   package var guessedCount = 0
 
   /// Keeps the leader, but denies it a consensus.
   package mutating func withholdConsensus() { hasSupermajority = false }
+
+  /// Grants or denies the leader a consensus by a count of heads or of fields.
+  package mutating func setConsensus(_ isMet: Bool) {
+    hasSupermajority = isMet && state == .decided
+  }
+
+  /// Makes a group the leader, whatever its weight.
+  package mutating func promote(_ key: AnswerKey) {
+    guard let rank = groups.firstIndex(where: { $0.key == key }), rank > 0 else { return }
+    groups.insert(groups.remove(at: rank), at: 0)
+    marginMillionths = 0
+    if state == .decided { winner = key }
+  }
 
   /// Decides by a rule; `answers` must be in stamp order. `weigh` receives the group keys in
   /// ascending order and each answer's group index. O(n log n).
@@ -148,7 +161,7 @@ package struct TentativeOutcome: Hashable, Sendable {
       marginMillionths: millionths(best - second, of: whole),
       plurality: isDecided ? groups.min(by: hasMoreVotes)?.key : nil,
       usedEqualVotes: (usedEqualVotes || weighing.usesEqualVotes) && !answers.isEmpty,
-      hasSupermajority: best * 3 > whole * 2)
+      hasSupermajority: VoteThreshold.twoThirds.isMet(by: best, of: whole))
   }
 
   /// The unweighted order: more answers, then the earlier first one, then the smaller key.

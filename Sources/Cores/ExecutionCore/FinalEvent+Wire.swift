@@ -7,6 +7,8 @@ package import Wire
 extension FinalEvent {
   /// The maximum size of an answer's text, in bytes.
   private static let textMax = 4 * OperationLimits.content.upperBound
+  /// The maximum size of a value, in which JSON may escape each byte of a text.
+  private static let valueMax = 6 * max(textMax, OperationLimits.schemaBytes.upperBound)
 
   /// Encodes all events of one block.
   package static func encode(_ events: ArraySlice<FinalEvent>) -> [UInt8] {
@@ -44,7 +46,8 @@ extension FinalEvent {
       writer.write(root)
       writer.writeVariable(UInt64(operations))
     case .reached(let question, let outcome):
-      writer.write(UInt8(outcome.author == .unknown ? 2 : 6))
+      let tag: UInt8 = outcome.author == .unknown ? 2 : outcome.value.isEmpty ? 6 : 7
+      writer.write(tag)
       writer.write(question)
       writer.writeText(outcome.winner)
       writer.writeVariable(UInt64(outcome.shareMillionths))
@@ -58,6 +61,7 @@ extension FinalEvent {
         writer.write(UInt8(1))
         writer.write(agent)
       }
+      if tag == 7 { writer.writeText(outcome.value) }
     case .debate(let question, let round, let ends):
       writer.write(UInt8(3))
       writer.write(question)
@@ -86,7 +90,7 @@ extension FinalEvent {
     switch tag {
     case 1:
       return .block(root: try cursor.readDigest(span), operations: try number(span, &cursor))
-    case 2, 6:
+    case 2, 6, 7:
       let question: QuestionID = try cursor.readIdentifier(span)
       var outcome = ReachedOutcome(
         winner: try cursor.readText(span, limit: textMax),
@@ -97,6 +101,7 @@ extension FinalEvent {
       } else if try flag(span, &cursor) {
         outcome.author = .agent(try cursor.readIdentifier(span))
       }
+      if tag == 7 { outcome.value = try cursor.readText(span, limit: valueMax) }
       return .reached(question, outcome)
     case 3:
       return .debate(

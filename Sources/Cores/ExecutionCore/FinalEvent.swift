@@ -46,12 +46,16 @@ package struct FinalEvent: Hashable, Sendable {
   }
 
   /// Fills in the winning answer's text after it was read from a row; see `TextLookup`.
-  package mutating func setWinner(_ text: String, by author: TextOwner.Author) {
+  /// With a `valueForm`, the text is the value too.
+  package mutating func setWinner(
+    _ text: String, by author: TextOwner.Author, valueForm: AnswerFormat? = nil
+  ) {
     guard case .reached(let question, var outcome) = kind else {
       preconditionFailure("event \(height)-\(index) has no author")
     }
     outcome.winner = text
     outcome.author = author
+    if let value = valueForm?.typedText(of: text) { outcome.value = value }
     kind = .reached(question, outcome)
   }
 }
@@ -67,18 +71,21 @@ package struct ReachedOutcome: Hashable, Sendable {
   /// The lead over the runner-up, in millionths.
   package let marginMillionths: UInt32
   package let answersCounted: UInt32
-  /// Whether the winner's share exceeds two thirds.
+  /// Whether the winner has met the question's rule.
   package let hasSupermajority: Bool
+  /// The decided value as typed JSON, without the free text of fields; empty if there is none.
+  package internal(set) var value: String
 
   package init(
     winner: String, shareMillionths: UInt32, marginMillionths: UInt32, answersCounted: UInt32,
-    hasSupermajority: Bool
+    hasSupermajority: Bool, value: String = ""
   ) {
     self.winner = winner
     self.shareMillionths = shareMillionths
     self.marginMillionths = marginMillionths
     self.answersCounted = answersCounted
     self.hasSupermajority = hasSupermajority
+    self.value = value
   }
 }
 
@@ -108,4 +115,6 @@ package struct TextLookup: Hashable, Sendable {
   package let table: UInt16
   /// Its key columns.
   package let key: [ColumnValue]
+  /// The form by which the text yields the event's value; `nil` if the event needs none.
+  package let valueForm: AnswerFormat?
 }

@@ -34,6 +34,7 @@ extension Ledger {
     let before = judgedAnswers(to: index)
     tables.settle(prepared, into: &writtenRows)
     updateCalibration(by: resolution)
+    putValue(of: resolution)
     questions[index].lifecycle.verify(resolution.key)
     publishLifecycle(of: index)
     put(Ledger.row(of: questions[index]))

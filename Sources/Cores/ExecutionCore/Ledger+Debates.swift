@@ -37,11 +37,20 @@ extension Ledger {
   /// Whether the current round of a question is complete, and need not wait for its deadline.
   func isRoundComplete(_ index: Int) -> Bool {
     let question = questions[index].question
+    if isCarriedByVotes(index) { return true }
     guard endsWithLastVote(index), let counted = tables.question(question)?.answersCounted,
       tables.messageCount(in: question) >= counted || summary.hasGoneAgents
     else { return false }
     // Not from the summary, which a restored ledger builds later than one that has been running.
     return missingVoters(in: index).isEmpty
+  }
+
+  /// Whether the votes of the current round have met a rule that counts heads.
+  private func isCarriedByVotes(_ index: Int) -> Bool {
+    let state = questions[index]
+    guard tables.question(state.question)?.terms?.votesRequired != nil else { return false }
+    let input = tables.outcomeInput(of: state.question)
+    return input?.isCarried(inRound: state.lifecycle.round) ?? false
   }
 
   private func endsWithLastVote(_ index: Int) -> Bool {

@@ -12,7 +12,8 @@ extension Ledger {
   /// Emits the end of the answer window or of a debate round, with the outcome. `leader` is the
   /// first group of the stored decision, whose text all reads show.
   mutating func emitEnd(
-    of index: Int, with outcome: TentativeOutcome?, leadingGroup leader: OutcomeSummary.Group? = nil
+    of index: Int, with outcome: TentativeOutcome?,
+    leadingGroup leader: OutcomeSummary.Group? = nil, result: QuestionResult? = nil
   ) {
     let question = questions[index].question
     let lifecycle = questions[index].lifecycle
@@ -21,9 +22,13 @@ extension Ledger {
     }
     if let outcome, let winner = outcome.winner, let topGroup = outcome.groups.first {
       let choiceText = tables.choice(winner, of: question)
-      if choiceText == nil, let row = textRow(of: winner, to: index, leadingGroup: leader) {
+      let value = result?.value ?? ""
+      let isValueText = value.isEmpty && result?.representative != nil
+      if choiceText == nil, let row = wording(of: winner, to: index, leadingGroup: leader) {
+        let form = isValueText ? tables.question(question)?.form : nil
         // The block's own event comes first.
-        textLookups.append(TextLookup(index: events.count + 1, table: row.table, key: row.key))
+        textLookups.append(
+          TextLookup(index: events.count + 1, table: row.table, key: row.key, valueForm: form))
       }
       events.append(
         .reached(
@@ -32,25 +37,9 @@ extension Ledger {
             winner: choiceText ?? "", shareMillionths: topGroup.shareMillionths,
             marginMillionths: outcome.marginMillionths,
             answersCounted: UInt32(clamping: outcome.groups.reduce(0) { $0 + $1.count }),
-            hasSupermajority: outcome.hasSupermajority)))
+            hasSupermajority: outcome.hasSupermajority, value: value)))
     }
     events.append(.closed(question, lifecycle.phase, truth: nil))
-  }
-
-  /// Returns the row with the text of the group's representative, or else of the first answer with
-  /// this key; `nil` if no row has it.
-  private func textRow(
-    of key: AnswerKey, to index: Int, leadingGroup group: OutcomeSummary.Group?
-  ) -> (table: UInt16, key: [ColumnValue])? {
-    let question = questions[index].question
-    if let agent = group.flatMap({ $0.count > 0 ? $0.representative : nil })
-      ?? orderedAnswers(to: index).first(where: { $0.key == key })?.agent
-    {
-      return (LiveTables.answerSchema.number, [.bytes(question.bytes), .bytes(agent.bytes)])
-    }
-    return tables.firstRevision(matching: key, to: question).map {
-      (LiveTables.debateSchema.number, $0)
-    }
   }
 
   /// Emits the ground truth, and the updated track record of each agent whose answer it judges.

@@ -98,14 +98,15 @@ extension Ledger {
     else {
       return
     }
-    if terms.mode != .hybrid || hasAllAnswers(question), earlyEndCandidates.last != index {
+    let mayEndBeforeLastAnswer = terms.mode != .hybrid || terms.votesRequired != nil
+    if mayEndBeforeLastAnswer || hasAllAnswers(question), earlyEndCandidates.last != index {
       earlyEndCandidates.append(index)
     }
   }
 
   /// Ends questions early once all agents, or as many as the asker requested, have answered and all
-  /// answers are revealed, or once the remaining delegates cannot change the outcome. Ends debate
-  /// rounds that are complete.
+  /// answers are revealed, or once the remaining delegates or respondents cannot change the
+  /// outcome. Ends debate rounds that are complete.
   mutating func settleAnswered() {
     // Each question once, in the order of its first answer in the block.
     var seen: Set<Int> = []
@@ -122,6 +123,11 @@ extension Ledger {
         continue
       }
       let isFull = hasAllAnswers(question)
+      if !isFull, let outcome = certainOutcome(of: question, state.lifecycle) {
+        deadlines[QuestionDeadline(time: state.lifecycle.ends, question: state.question)] = nil
+        end(index, with: outcome)
+        continue
+      }
       guard terms.requiresQuorum || isFull else { continue }
       let isOpen = state.lifecycle.phase == .open
       // Until then, an unknown set of agents may still answer.

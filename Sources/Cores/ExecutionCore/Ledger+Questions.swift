@@ -118,12 +118,18 @@ extension Ledger {
     let rounds = tables.question(question)?.terms?.rounds ?? 0
     questions[index].lifecycle.end(
       at: timestamp, with: outcome, rounds: rounds, under: protocolVersion)
-    let statistics =
-      questions[index].lifecycle.isOver ? explanation.flatMap { store($0, of: question) } : nil
-    if questions[index].lifecycle.isOver {
+    let lifecycle = questions[index].lifecycle
+    var leader: OutcomeSummary.Group?
+    var result: QuestionResult?
+    if lifecycle.isOver {
+      if let explanation {
+        leader = store(explanation, of: question)?.groups.first
+        result = putResult(
+          of: index, explanation, leader: leader, isDecided: lifecycle.phase == .consensus)
+      }
       putVerdict(on: index, leader: outcome?.winner, majority: majority)
     }
-    emitEnd(of: index, with: outcome, leadingGroup: statistics?.groups.first)
+    emitEnd(of: index, with: outcome, leadingGroup: leader, result: result)
     settle(index)
   }
 
@@ -160,8 +166,13 @@ extension Ledger {
     if !wasOver, let explanation = tables.outcomeInput(of: resolution.question)?.explain() {
       let outcome = explanation.outcome.outcome
       if outcome.state == .decided { storeOutcome(outcome, of: resolution.question) }
-      store(explanation, of: resolution.question)
+      let leader = store(explanation, of: resolution.question)?.groups.first
+      // A share of the weight decides only once the answers are complete, a count of heads at once.
+      let countsHeads = tables.question(resolution.question)?.terms?.votesRequired != nil
+      putResult(
+        of: index, explanation, leader: leader, isDecided: countsHeads && explanation.isDecided)
     }
+    putValue(of: resolution)
     updateCalibration(by: resolution)
     deadlines[
       QuestionDeadline(time: questions[index].lifecycle.ends, question: resolution.question)] =

@@ -16,7 +16,7 @@ extension Ledger {
     PanelTables.index, PanelTables.request, PanelTables.trackRecord, historySchema,
     ExpiryPage.erasedAnswerSchema, duplicateSchema, PanelTables.tombstone, erasureSchema,
     signerSchema, FinalVerdict.schema, spellingSchema, serialSchema, PanelTables.comparison,
-    displacedAskSchema, PanelTables.alias,
+    displacedAskSchema, PanelTables.alias, QuestionResult.schema, QuestionResult.truthSchema,
   ]
 
   /// The tables whose rows `loadAnswers` needs, selected by the question as key prefix.

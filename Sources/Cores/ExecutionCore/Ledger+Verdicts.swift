@@ -49,14 +49,16 @@ extension Ledger {
       key: columns.identifier(2), text: text, count: columns.count(4))
   }
 
-  /// Returns the majority of a question's electorate in a signed swarm.
+  /// Returns the majority of a question's electorate in a signed swarm, if it also has the votes
+  /// that the question's rule requires.
   func majority(on question: QuestionID) -> Majority? {
     guard isSigned, decidesByMajority else { return nil }
     let respondents = signedRespondents(of: question)
     let electorate = respondents.isEmpty ? summary.electorate : respondents.count
-    return tables.outcomeInput(of: question)?.majority(of: electorate, among: signsForItself) {
+    let required = max(electorate / 2 + 1, tables.question(question)?.terms?.votesRequired ?? 0)
+    return tables.outcomeInput(of: question)?.majority(ofAtLeast: required, among: signsForItself) {
       // Without enough votes for a majority, a large electorate need not be listed.
-      2 * $0.count > electorate && haveAllSigned(question, respondents, voters: Set($0))
+      $0.count >= required && haveAllSigned(question, respondents, voters: Set($0))
     }
   }
 
@@ -92,6 +94,9 @@ extension Ledger {
       electorate: respondents.isEmpty ? summary.electorate : respondents.count)
     verdict.isOfRespondents = !respondents.isEmpty
     let wordings = removeSpellings(of: question)
+    // A leader that misses a count of heads is no answer, not even an inconclusive one.
+    let countsHeads = tables.question(question)?.terms?.votesRequired != nil
+    let namesLeader = phase == .consensus || !countsHeads
     if let majority {
       let text = majority.text(among: wordings)
       verdict.answer =
@@ -99,7 +104,7 @@ extension Ledger {
         ?? tables.question(question)?.terms?.form.withoutDetails(text) ?? text
       verdict.supporters = majority.agents.count
       verdict.isConclusive = true
-    } else if let leader {
+    } else if let leader, namesLeader {
       let best = wordings.filter { $0.key == leader }.max { $0.count < $1.count }
       guard let text = tables.choice(leader, of: question) ?? best?.text else {
         return put(verdict.row)

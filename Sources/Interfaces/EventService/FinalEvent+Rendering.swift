@@ -92,6 +92,7 @@ private struct OutcomeEvent: DescribedObject {
     Property("margin") { Millionths(Int64($0.outcome.marginMillionths)) },
     Property("answersCounted") { $0.outcome.answersCounted },
     Property("carried") { $0.outcome.hasSupermajority },
+    Property(optional: "value") { $0.outcome.value.isEmpty ? nil : StoredJSON($0.outcome.value) },
   ]
 }
 

@@ -11,13 +11,15 @@ internal import SwarmState
 /// The tables that say what a swarm or a panel decided, and why.
 extension FeedTable {
   static let decisions = FeedTable(
-    "decisions", Ledger.decisionSchema, joining: [Ledger.decisionPartSchema],
+    "decisions", Ledger.decisionSchema,
+    joining: [Ledger.decisionPartSchema, QuestionResult.schema],
     [
       "question": .id, "leader_key": .word, "plurality_key": .word, "margin": .decimal,
       "answers": .integer, "answers_counted": .integer, "group_count": .integer, "groups": .json,
       "equal_votes": .flag, "inferred": .flag, "cap_changed_winner": .flag,
       "weight_of_tables": .decimal, "estimate": .estimate, "low": .estimate, "high": .estimate,
-      "trimmed_mean": .estimate, "decided_at": .time,
+      "trimmed_mean": .estimate, "decided_at": .time, "decided": .flag, "supporters": .integer,
+      "representative": .id, "value": .text, "fields": .text,
     ]
   ) { source in
     let summary = try StoredDecision(source.joined(0).map { try Ledger.decisionPart($0) } ?? [])
@@ -29,12 +31,15 @@ extension FeedTable {
     let numbers = summary.estimate
     let groups = summary.groups.map(GroupCell.init)
     let tables = summary.weightOfTables.map { Millionths(parts: $0) }
+    let result = source.joined(1).flatMap { QuestionResult($0.values) }
+    let texts = [result?.value, result?.fields].map { $0 == "" ? nil : $0 }
     return [
       try row.identifier(0) as QuestionID, keys[0], keys[1],
       Millionths(Int64(summary.marginMillionths)), row.number(2), summary.answersCounted,
       summary.groupCount, groups, summary.usedEqualVotes, summary.isInferred,
       summary.capChangedWinner, tables, numbers?.median, numbers?.low, numbers?.high,
-      numbers?.trimmedMean, time(UInt64(row.number(4))),
+      numbers?.trimmedMean, time(UInt64(row.number(4))), result?.isDecided, result?.supporters,
+      result?.representative?.agent, texts[0], texts[1],
     ]
   }
 

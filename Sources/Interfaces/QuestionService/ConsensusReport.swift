@@ -19,6 +19,8 @@ package struct ConsensusReport {
     case computed(ExplainedOutcome)
     /// The ledger rejected the question.
     case rejected
+    /// The caller may not read the answers yet.
+    case concealed
   }
 
   package let progress: QuestionProgress
@@ -29,6 +31,7 @@ package struct ConsensusReport {
   let lanesRoot: Digest
   package let nowMilliseconds: UInt64
   var verdict: FinalVerdict?
+  var value = OutcomeValue()
 
   package var question: QuestionSummary { progress.question }
 
@@ -43,7 +46,9 @@ package struct ConsensusReport {
   var answer: String? {
     // The ledger may yet accept another ground truth than this node's.
     guard progress.isSettled else { return nil }
-    return question.resolutionView?.value ?? (progress.lifecycle.phase == .consensus ? winner : nil)
+    if let truth = question.resolutionView { return truth.value }
+    guard progress.lifecycle.phase == .consensus else { return nil }
+    return value.structuredText(in: question.form) ?? winner
   }
 
   /// Returns the text of a group.
@@ -67,6 +72,8 @@ package struct ConsensusReport {
           "The leading answer, even without consensus; null while too few answers count. For a"
           + " settled question, the answer that led in the deciding block, or the conclusive one."
       ) { $0.winner },
+      .winnerValue { TypedValue(of: $0.winner, in: $0.question.form) },
+      Property(all: OutcomeValue.properties) { $0.value }, hidden,
       Property(
         optional: "reestimated",
         note:
@@ -121,6 +128,7 @@ extension QuestionHandler {
   package func report(
     on question: QuestionSummary, textCount: Int = .max
   ) throws(APIProblem) -> Deferred<ConsensusReport> {
+    guard questions.mayReadAnswers(of: question) else { return try concealedReport(on: question) }
     let hasDecision = { questions.hasDecision(on: question.question) }
     let computed: Deferred<[DecidedQuestion]> =
       hasDecision() ? .now([]) : try outcomes(of: [question])
@@ -138,6 +146,12 @@ extension QuestionHandler {
           report.verdict = $0
           return report
         }
+      }
+    }.then { report throws(APIProblem) in
+      try value(of: report).map {
+        var report = report
+        report.value = $0
+        return report
       }
     }
   }

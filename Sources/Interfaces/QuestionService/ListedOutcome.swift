@@ -15,19 +15,23 @@ struct ListedOutcome: DescribedObject {
   /// Returns a bound on the size of its texts.
   static func bytesMax(of question: QuestionSummary) -> Int {
     let length = question.choices.isEmpty ? OperationLimits.content : OperationLimits.choice
-    return 4 * length.upperBound * (2 + min(Int(question.answers), answersMax))
+    let isStructured = question.form?.kind == .structured
+    let textBytes = isStructured ? 2 * OperationLimits.structuredBytesMax : 4 * length.upperBound
+    return textBytes * (3 + min(Int(question.answers), answersMax))
   }
 
   static var title: String? { "ListedOutcome" }
   static let properties: [Property<ListedOutcome>] = [
     .answer { $0.report.answer },
+    Property(all: OutcomeValue.decisionProperties) { $0.report.value },
+    Property(all: [ConsensusReport.hidden]) { $0.report },
     Property("leading", note: "The answer that leads or led, even without consensus.") {
       $0.report.winner
     },
     Property("agreeing", note: "The first answers that match the leading one without a guess.") {
       max(0, Int($0.report.leader?.count ?? 0) - $0.report.statistics.guessedCount)
     },
-    Property("values", note: "The first answers that count, and the passes, by agent ID.") {
+    Property("values", note: "The first answers that count, the passes and the failures.") {
       $0.values
     },
   ]
@@ -37,10 +41,13 @@ private struct AgentValue: DescribedObject {
   let agent: AgentID
   let value: String?
   let isCorrect: Bool?
+  let hasFailed: Bool
 
   static var title: String? { "AgentValue" }
   static let properties: [Property<AgentValue>] = [
-    Property("agent") { $0.agent }, Property("value", note: "Null for a pass.") { $0.value },
+    Property("agent") { $0.agent },
+    Property("value", note: "Null for a pass or a failure.") { $0.value },
+    Property(optional: "failed", note: "True if the agent failed.") { $0.hasFailed ? true : nil },
     Property("correct", note: "Whether it matches the ground truth; null while unknown.") {
       $0.isCorrect
     },
@@ -83,7 +90,9 @@ extension QuestionHandler {
         let isPass = !answer.row.isHidden && !answer.row.key.isVote
         guard answer.isCounted || isPass && answer.standing.refusal == nil else { return nil }
         let value = isPass ? nil : choices.displayText(answer.row.comparedText.trimmed)
-        return AgentValue(agent: answer.row.agent, value: value, isCorrect: answer.isCorrect)
+        return AgentValue(
+          agent: answer.row.agent, value: value, isCorrect: answer.isCorrect,
+          hasFailed: answer.row.key == .failure)
       }
     }
   }

@@ -155,7 +155,9 @@ struct GroupView: DescribedObject {
     Property("answers", note: "The group's size; 0 if it first appeared in a debate.") {
       $0.group.count
     },
-    Property("weight", note: "The group's weight, in bits of evidence.") {
+    Property(
+      "weight", note: "The weight in bits of evidence, or in votes if the rule counts heads."
+    ) {
       Millionths(parts: $0.group.weight.raw)
     },
     Property(
@@ -170,11 +172,17 @@ struct GroupView: DescribedObject {
 /// The parameters of a request for an outcome.
 package struct ConsensusRequest: Request {
   package var waitMilliseconds: UInt64 = 0
+  private var until = "settled"
+
+  fileprivate var milestone: QuestionMilestone { until == "resolved" ? .resolved : .valued }
 
   package init() {}
 
   package static let fields: [Field<ConsensusRequest>] = [
-    .wait(\.waitMilliseconds, for: "for the question to be settled")
+    .wait(\.waitMilliseconds, for: "for the question to be settled"),
+    Field(
+      "until", .choice(["settled", "resolved"]), \.until, defaultValue: "settled",
+      "With resolved, the wait lasts until the question has a final ground truth."),
   ]
 }
 
@@ -188,7 +196,7 @@ extension QuestionHandler {
     // A request that will need the round has it first, so that a minority refuses it promptly.
     let start: Deferred<Void> = maySeeSettlement(of: id) ? .now(()) : try catchUpUnlessFinal()
     return try start.then { () throws(APIProblem) in
-      try questions.waitForEnd(of: id, for: context, until: deadline)
+      try questions.waitForEnd(of: id, for: context, until: deadline, reaching: request.milestone)
     }.then { () throws(APIProblem) in
       try requireServing()
       return questions.isSettled(id) ? .now(()) : try catchUpUnlessFinal()

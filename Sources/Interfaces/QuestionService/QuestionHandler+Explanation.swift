@@ -105,7 +105,8 @@ private struct FinalVoteView: DescribedObject {
 
 /// The fields that explain the weight of a counted answer.
 private let reasonProperties: [Property<AnswerReasons?>] = [
-  Property(optional: "weight", note: "The answer's weight, in bits of evidence.") {
+  Property(optional: "weight", note: "The weight in bits of evidence; 1 if the rule counts heads.")
+  {
     $0.map { Millionths(parts: $0.weight.raw) }
   },
   Property(
@@ -158,7 +159,7 @@ private struct ExplainedAnswer: DescribedObject {
   static var title: String? { "ExplainedAnswer" }
   static let properties: [Property<ExplainedAnswer>] = [
     Property("agent") { $0.row.agent },
-    Property(optional: "hidden", note: "True while the answer is committed but not yet revealed.") {
+    Property(optional: "hidden", note: ReconciledAnswer.hiddenNote) {
       $0.row.isHidden ? true : nil
     },
     Property(optional: "value") { $0.row.isHidden ? nil : $0.comparedText },
@@ -166,7 +167,7 @@ private struct ExplainedAnswer: DescribedObject {
       answer in
       answer.row.isHidden
         ? nil
-        : (answer.row.key == .pass ? .pass : answer.form)?.text(of: answer.comparedText)
+        : (answer.row.key.isPassOrFailure ? .pass : answer.form)?.text(of: answer.comparedText)
           ?? CanonicalAnswer.text(of: answer.comparedText)
     }, Property("operation") { $0.view.live.stamp },
     Property("counted", note: "Whether the answer counts toward the outcome.") {
@@ -222,7 +223,7 @@ extension QuestionHandler {
     of report: ConsensusReport, after first: AgentID?, through last: AgentID?, limit: Int
   ) throws(APIProblem) -> Deferred<[AgentWeight]> {
     switch report.source {
-    case .rejected: return .now([])
+    case .rejected, .concealed: return .now([])
     case .computed(let explained): return .now(explained.weights(after: first, through: last))
     case .stored(let decision):
       let parts = decision.parts(after: first, through: last)

@@ -43,6 +43,7 @@ package struct FinalOutcome: DescribedObject {
   fileprivate let decided: (height: UInt64, certainty: CertaintyView)?
   fileprivate let statistics: OutcomeSummary?
   fileprivate var verdict: FinalVerdict?
+  fileprivate var value = OutcomeValue()
   fileprivate let snapshot: FinalRows
 
   package static var title: String? { "FinalOutcome" }
@@ -53,6 +54,8 @@ package struct FinalOutcome: DescribedObject {
       Property("winner", note: "The text of winnerKey, if an agent gave it; otherwise null.") {
         $0.winner
       },
+      .winnerValue { TypedValue(of: $0.winner, in: $0.terms?.form) },
+      Property(all: OutcomeValue.properties) { $0.value },
       Property(
         "winnerKey", as: .optional(.hexadecimal(32)),
         note: "The winner's identifier; null unless phase is CONSENSUS or VERIFIED."
@@ -75,7 +78,7 @@ package struct FinalOutcome: DescribedObject {
       ) { $0.decided?.height },
       Property(all: decisionProperties) { $0.terms },
       Property(optional: OutcomeSummary.properties) { $0.statistics },
-      .answer { $0.resolution?.value ?? $0.winner },
+      .answer { $0.resolution?.value ?? $0.value.structuredText(in: $0.terms?.form) ?? $0.winner },
     ] + Property.verdict { $0.verdict }
 }
 
@@ -96,9 +99,9 @@ extension QuestionHandler {
 
   func getFinalOutcome(of question: QuestionID) throws(APIProblem) -> Deferred<FinalOutcome> {
     let query = FinalQuery.question(question).and(.resolution(of: question))
-      .and(FinalQuery.outcome(of: question).and(.decision(on: question)))
+      .and(FinalQuery.outcome(of: question).and(.decision(on: question))).and(.result(of: question))
     return try readFinal(withSnapshot: query).then { read throws(APIProblem) in
-      let ((questionRows, truth), (outcomeRow, decision)) = read.value
+      let (((questionRows, truth), (outcomeRow, decision)), result) = read.value
       guard let (row, terms, lifecycle) = questionRows else {
         throw questions.expiry(of: question) ?? read.snapshot.notFound("question \(question)")
       }
@@ -114,6 +117,13 @@ extension QuestionHandler {
         let choice =
           winner == Redaction.placeholder ? lifecycle.winner.flatMap(choices.choice) : nil
         outcome.winner = choice ?? winner.map(choices.displayText)
+        let source = ValueSource(
+          question: question, form: terms?.form, choices: choices,
+          isConsensus: lifecycle.phase == .consensus, result: result, truth: truth,
+          leader: decision?.summary.winner, leaderText: outcome.winner)
+        return try value(from: source)
+      }.then { value throws(APIProblem) in
+        outcome.value = value
         return try verdict(on: question.bytes, hasEnded: lifecycle.isOver).map {
           outcome.verdict = $0
           return outcome

@@ -35,5 +35,5 @@ extension Endpoint<QuestionHandler> {
   /// The endpoints, in the order of the API description.
   package static let all =
     questions + explanations + estimates + endings + answers + debates + activity
-    + [receipt, work]
+    + [responses, receipt, work]
 }

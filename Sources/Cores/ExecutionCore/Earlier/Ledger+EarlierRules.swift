@@ -48,6 +48,8 @@ extension Ledger {
 
   /// Whether truths of no `RequestKind` vouch for typed questions alone.
   var confinesUnclassifiedTruths: Bool { protocolVersion >= 10 }
+  /// Whether results and ground truths are stored as typed values.
+  var storesResults: Bool { protocolVersion >= 10 }
 
   static let agentHistoryVersion: UInt16 = 8
   static let displacedAskVersion: UInt16 = 9

@@ -20,6 +20,13 @@ extension QuestionSummary {
     return answers >= respondents.count
   }
 
+  /// Whether a rule that counts heads may be met or out of reach, if some respondents are gone.
+  /// Neither is possible while as many are missing as the rule requires.
+  package func mayEndByHeads(goneCount: Int) -> Bool {
+    guard let terms, let required = terms.votesRequired, terms.mode != .bft else { return false }
+    return terms.respondents.count - Int(answers) - goneCount < required
+  }
+
   /// Whether it has as many answers and passes as its asker wanted. Abstentions count only while
   /// they are unrevealed.
   package func isFull() -> Bool {

@@ -26,9 +26,18 @@ package struct ExplainedOutcome: Hashable, Sendable {
   package internal(set) var isInferred = false
   /// Whether each answer is in its group only by a guess; empty unless the question has a policy.
   var isGuessed: [Bool] = []
+  /// The final votes for the leading answer, without guesses, or for the least agreed field.
+  package internal(set) var supporters = 0
+  /// The vote on each field, if the question is decided field by field.
+  package internal(set) var fields: FieldOutcome?
+  /// See `QuestionResult.value`; `nil` if that is empty.
+  package internal(set) var storedValue: String?
 }
 
 extension ExplainedOutcome {
+  /// Whether the answers meet the question's rule.
+  package var isDecided: Bool { outcome.outcome.winner != nil && outcome.outcome.hasSupermajority }
+
   /// Returns the agent whose wording represents a group: the earliest to answer with it or, for a
   /// group that arose in a debate, the first whose final vote it is.
   package func representative(of group: AnswerGroup) -> AgentID {
@@ -57,7 +66,7 @@ package struct AnswerReasons: Hashable, Sendable {
   /// The fraction of a full vote, in 1/256. It shrinks with the number of answering agents whose
   /// errors are correlated.
   package let independence: UInt32
-  /// The weight of evidence, in bits.
+  /// The weight of evidence, in bits; 1 if the rule counts heads.
   package let weight: FixedPoint
   /// Its share of the total weight after the owner cap, in 1/65,536; `nil` without a cap.
   package internal(set) var share: Int64?

@@ -50,19 +50,20 @@ extension OutcomeInput {
     return isGuessed
   }
 
-  /// Returns the majority of an electorate, if there is one. The answers must be resident.
+  /// Returns the group of at least `required` agents, if there is one. That number must exceed half
+  /// of the electorate. The answers must be resident.
   ///
   /// Equal keys take precedence, since they are a majority whatever else has arrived. Groups depend
   /// on all answers, so they count only if `isComplete`, which receives the agents that voted.
   package func majority(
-    of electorate: Int, among mayVote: (AgentID) -> Bool, isComplete: ([AgentID]) -> Bool
+    ofAtLeast required: Int, among mayVote: (AgentID) -> Bool, isComplete: ([AgentID]) -> Bool
   ) -> Majority? {
     guard let form = posted.terms?.form else { return nil }
     let counted = firstAnswers(among: mayVote)
     let ids = counted.list.map { agents[Int($0.agent)].agent }
     let answers = counted.list.map { WrittenAnswer(key: $0.key, spelling: $0.spelling) }
     func majority(of votes: [CastVote]) -> Majority? {
-      guard let found = Self.subgroups(of: votes).first(where: { 2 * $0.value.count > electorate })
+      guard let found = Self.subgroups(of: votes).first(where: { $0.value.count >= required })
       else { return nil }
       return Majority(agents: found.value.map { ids[$0] }, answers: found.value.map { answers[$0] })
     }
@@ -118,6 +119,7 @@ extension TentativeOutcome {
     guessedCount = votes.count { $0.key == leader && $0.isGuessed }
     guard guessedCount > 0 else { return }
     let support = zip(votes, weights).filter { vote, _ in vote.key == leader && !vote.isGuessed }
-    if 3 * support.reduce(0, { $0 + $1.1 }) <= 2 * weights.reduce(0, +) { withholdConsensus() }
+    let weight = support.reduce(0) { $0 + $1.1 }
+    if !VoteThreshold.twoThirds.isMet(by: weight, of: weights.reduce(0, +)) { withholdConsensus() }
   }
 }

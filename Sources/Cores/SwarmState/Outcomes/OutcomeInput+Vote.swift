@@ -11,6 +11,12 @@ extension OutcomeInput {
     let vote: WeightedVote
     /// Each voter's share in 1/65,536, if owners are capped.
     let shares: [Int64]?
+    let countsHeads: Bool
+
+    /// Each voter's weight, in 1/65,536.
+    var weights: [Int64] { countsHeads ? voters.map { _ in FixedPoint.one.raw } : vote.weights }
+    /// The weights that a `VoteThreshold` compares.
+    var support: [Int64] { countsHeads ? voters.map { _ in 1 } : vote.cappedWeights }
 
     func blend(of groups: [Int]) -> OutcomeBlend? {
       vote.estimates.map { estimates in
@@ -24,12 +30,15 @@ extension OutcomeInput {
       AnswerReasons(
         resolvedAnswers: voters[index].answers, correct: voters[index].correct,
         independence: UInt32(max(vote.independence[index] >> 8, 1)),
-        weight: FixedPoint(raw: vote.weights[index]), share: shares?[index])
+        weight: countsHeads ? .one : FixedPoint(raw: vote.weights[index]), share: shares?[index])
     }
   }
 
   /// Decides from the answers, in stamp order, or from the final votes if there was a debate.
-  func weighByVote(_ counted: CountedAnswers, _ terms: QuestionTerms) -> ExplainedOutcome {
+  /// `missing` is the number of respondents that can still answer.
+  func weighByVote(_ counted: CountedAnswers, _ terms: QuestionTerms, missing: Int = 0)
+    -> ExplainedOutcome
+  {
     let count = counted.list.count
     // An agent that abstains in a debate withdraws its answer.
     let originalVotes = castVotes(in: counted).filter(\.key.isVote)
@@ -52,9 +61,9 @@ extension OutcomeInput {
       let finalBallot = ballots[ballots.count - 1]
       let superseded = [Int64](repeating: 0, count: votes.count - finalBallot.voters.count)
       var weighing = AnswerWeighing(
-        weights: (superseded + finalBallot.vote.weights).map { FixedPoint(raw: $0) },
+        weights: (superseded + finalBallot.weights).map { FixedPoint(raw: $0) },
         sharesMillionths: keys.map { finalBallot.vote.sharesMillionths[choices[$0] ?? 0] },
-        usesEqualVotes: finalBallot.voters.allSatisfy { $0.answers == 0 })
+        usesEqualVotes: countsHeads || finalBallot.voters.allSatisfy { $0.answers == 0 })
       weighing.agreement = keys.map { grouped.matching?.agreement(of: $0) ?? 0 }
       return weighing
     }
@@ -63,10 +72,19 @@ extension OutcomeInput {
     outcome.withholdConsensus(
       unlessCarriedBy: finalIndices.map { (votes[$0].key, isGuessed[$0]) },
       weights: finalBallot.vote.cappedWeights)
+    let fields = fieldOutcome(
+      of: votes[finalIndices], weights: finalBallot.support, in: counted, threshold: threshold,
+      missing: missing)
+    let supporters = apply(
+      fields, to: &outcome, given: finalIndices.filter { !isGuessed[$0] }.map { votes[$0].key },
+      representative: fields?.representative.map { votes[$0].key })
     var result = explained(
       outcome, votes, ballots.flatMap { $0.voters.indices.map($0.reasons) }, answers: count,
       blend: finalBallot.blend(of: outcome.groups.compactMap { choices[$0.key] }),
       similarity: Array(grouped.similarity.prefix(count)))
+    result.supporters = supporters
+    result.fields = fields
+    result.storedValue = storedValue(of: result, in: counted, terms.form)
     result.capChangedWinner = cap == .none ? nil : finalBallot.vote.capChangedWinner
     result.isGuessed = Array(isGuessed.prefix(count))
     result.isInferred =
@@ -77,11 +95,39 @@ extension OutcomeInput {
     if terms.form.isEstimated, outcome.state == .decided {
       result.estimate = NumericEstimate(
         grouped.scaledKeys.suffix(finalBallot.voters.count), in: terms.form,
-        weights: finalBallot.vote.numericWeights(
-          of: finalBallot.voters, cap: cap, isBounded: isBounded),
+        weights: countsHeads
+          ? finalBallot.support
+          : finalBallot.vote.numericWeights(of: finalBallot.voters, cap: cap, isBounded: isBounded),
         isLimited: finalBallot.voters.map { protectsEstablished && !$0.isEstablished })
     }
     return result
+  }
+
+  /// Lets the vote on the fields, or else the count of heads, decide in place of the groups'
+  /// weights. Returns the supporters among the final votes that are no guesses.
+  private func apply(
+    _ fields: FieldOutcome?, to outcome: inout TentativeOutcome, given votes: [AnswerKey],
+    representative: AnswerKey?
+  ) -> Int {
+    if let fields {
+      if let representative { outcome.promote(representative) }
+      outcome.setConsensus(fields.isDecided)
+      return fields.supporters
+    }
+    let leader = outcome.groups.first?.key
+    let supporters = votes.count { $0 == leader }
+    if countsHeads { outcome.setConsensus(threshold.isAssured(by: Int64(supporters))) }
+    return supporters
+  }
+
+  private func storedValue(
+    of outcome: ExplainedOutcome, in counted: CountedAnswers, _ form: AnswerFormat
+  ) -> String? {
+    guard outcome.isDecided, let winner = outcome.outcome.outcome.winner else { return nil }
+    if let fields = outcome.fields { return fields.value }
+    let choice = posted.choiceKeys.firstIndex(of: winner).map { posted.choices[$0] }
+    let text = choice ?? form.booleanText(of: winner) ?? counted.value(of: winner)
+    return text.flatMap(form.storedValue)
   }
 
   static func onCommonScale(_ keys: [AnswerKey], in form: AnswerFormat) -> [AnswerKey] {
@@ -125,6 +171,7 @@ extension OutcomeInput {
   var requiresQuorum: Bool { posted.terms?.requiresQuorum ?? false }
 
   private var cap: WeightedVote.Cap {
+    if countsHeads { return .none }
     if requiresQuorum { return .owners }
     guard let policy = posted.terms?.policy, policy.limitsNewcomers else { return .none }
     return .newcomers
@@ -132,7 +179,7 @@ extension OutcomeInput {
 
   /// Whether confusion matrices are used. Quorum questions do not use them, because the maximum
   /// weight of a missing answer must be known in advance.
-  private var usesTables: Bool { hasTables && !requiresQuorum }
+  private var usesTables: Bool { hasTables && !requiresQuorum && !countsHeads }
 
   /// The number of choices; `nil` for an open-ended question.
   private var offeredCount: Int? {
@@ -153,13 +200,15 @@ extension OutcomeInput {
       return voter
     }
     let vote = WeightedVote(
-      voters, choiceCount: usesTables ? posted.choiceKeys.count : choices.count,
+      countsHeads ? voters.map(\.withoutRecord) : voters,
+      choiceCount: usesTables ? posted.choiceKeys.count : choices.count,
       optionCount: offeredCount, cap: cap, isBounded: isBounded,
       newcomersLoseTies: protectsEstablished)
     return Ballot(
       voters: voters, vote: vote,
       shares: cap != .none
-        ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil)
+        ? WeightedVote.proportions(of: vote.cappedWeights, in: 1 << 16) : nil,
+      countsHeads: countsHeads)
   }
 
   /// An agent's track record on other questions.
@@ -205,6 +254,15 @@ extension OutcomeInput {
   }
 }
 
+extension Voter {
+  /// The same vote by an agent without a track record.
+  fileprivate var withoutRecord: Voter {
+    var voter = Voter()
+    voter.choice = choice
+    return voter
+  }
+}
+
 extension NumericEstimate {
   /// Estimates from weighted answers; `nil` without any number. If answers use different units,
   /// only those in the unit with the most weight count. O(n log n).
@@ -229,16 +287,9 @@ extension NumericEstimate {
     }
     guard !sorted.isEmpty else { return nil }
     let total = sorted.reduce(0) { $0 + $1.weight }
-    // Returns a weighted quartile, approached from below and from above. The bounds differ when the
-    // weight splits exactly between two numbers.
     func bounds(_ quarters: Int64) -> (lower: RoundedNumber, upper: RoundedNumber) {
-      var index = 0
-      var sum = sorted[0].weight
-      while sum * 4 < total * quarters {
-        index += 1
-        sum += sorted[index].weight
-      }
-      return (sorted[index].number, sorted[sum * 4 == total * quarters ? index + 1 : index].number)
+      let (lower, upper) = RoundedNumber.quartile(quarters, of: sorted.map(\.weight))
+      return (sorted[lower].number, sorted[upper].number)
     }
     let limited: Int64 = sorted.reduce(0) { $0 + ($1.isLimited ? $1.weight : 0) }
     // Times five, like the weights below. With half of the weight, nothing would be left.

@@ -63,6 +63,7 @@ enum GraphQLMapping {
   static let links = [
     Link("Question", "asker", "getAgent", "agentId", from: "asker"),
     Link("Question", "answers", "listAnswers", "questionId", from: "id"),
+    Link("Question", "responses", "listResponses", "questionId", from: "id"),
     Link("Question", "consensus", "getConsensus", "questionId", from: "id"),
     Link("Question", "debate", "listRounds", "questionId", from: "id"),
     Link("Question", "metrics", "getQuestionMetrics", "questionId", from: "id"),

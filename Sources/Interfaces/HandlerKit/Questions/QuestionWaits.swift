@@ -7,6 +7,16 @@ package import ServiceKit
 internal import SwarmBackend
 package import SwarmState
 
+/// The state of a question that a request waits for.
+package enum QuestionMilestone: Sendable {
+  /// The ledger has ended the question.
+  case settled
+  /// It is settled, and a ground truth that this node holds is final too.
+  case valued
+  /// The ledger has accepted a ground truth.
+  case resolved
+}
+
 extension QuestionReader {
   /// The time for which a demand for a block holds a place among the waiting writes.
   private static let demandMilliseconds = 1_000
@@ -21,15 +31,15 @@ extension QuestionReader {
     wait(on: .work(context.agent.agent), for: context, until: deadline)
   }
 
-  /// Completes when a question has ended for good, at the deadline, or when the node stops serving.
+  /// Completes when a question reaches a milestone, at the deadline, or when the node stops serving.
   /// A node that finalizes nothing waits only for the end of the phase or the ground truth.
   /// `fallback` stands in for a question that only the ledger has.
   package func waitForEnd(
     of id: QuestionID, fallback: QuestionSummary? = nil, for context: RequestContext,
-    until deadline: Instant
+    until deadline: Instant, reaching milestone: QuestionMilestone = .settled
   ) throws(APIProblem) -> Deferred<Void> {
     guard shared.isServing, backend.now < deadline,
-      let question = fallback.map(refreshed) ?? summary(of: id), !hasEnded(question),
+      let question = fallback.map(refreshed) ?? summary(of: id), !has(question, reached: milestone),
       !context.isDisconnected()
     else { return .now(()) }
     // No event announces the question's deadline, or that finality has stopped.
@@ -47,8 +57,16 @@ extension QuestionReader {
       demandBlock(for: backend.lanes.filter { !isFinal(through: $0) }.map { ($0.lane, $0.number) })
     }
     return try wait(on: .question(id), for: context, until: end).then { () throws(APIProblem) in
-      try waitForEnd(of: id, fallback: fallback, for: context, until: deadline)
+      try waitForEnd(of: id, fallback: fallback, for: context, until: deadline, reaching: milestone)
     }
+  }
+
+  private func has(_ question: QuestionSummary, reached milestone: QuestionMilestone) -> Bool {
+    let hasTruth = question.resolution != nil
+    let awaitsTruth = milestone == .resolved || (milestone == .valued && hasTruth)
+    guard awaitsTruth, !isMissingFromLedger(question) else { return hasEnded(question) }
+    return ledgerLifecycle(of: question.question)?.phase == .verified
+      || (hasTruth && !shared.isFinalizing)
   }
 
   private func hasEnded(_ question: QuestionSummary) -> Bool {
@@ -158,13 +176,18 @@ extension QuestionReader {
   /// Whether this node holds operations that may end a question's phase once they are final.
   private func mayAdvance(_ question: QuestionSummary) -> Bool {
     if question.resolution != nil { return true }
-    guard let terms = question.terms, terms.endsByAnswers else { return false }
     let id = question.question
+    guard let terms = question.terms, terms.endsByAnswers, !isSettled(id) else { return false }
     guard let debate = ledgerQuestions.inProgress[id], debate.phase == .debating else {
       let mayHaveQuorum = terms.mode == .dpor && question.hasEnoughAnswers
-      return mayHaveQuorum || question.isFull() || haveAdmittedAnswered(question)
+      let goneCount = terms.respondents.count { !backend.canAct($0) }
+      return mayHaveQuorum || question.isFull() || question.mayEndByHeads(goneCount: goneCount)
+        || haveAdmittedAnswered(question)
     }
     let voters = ledgerQuestions.awaitedVotes(on: id)
+    if terms.votesRequired != nil {
+      return voters.isEmpty || voters.contains { hasVoted($0.key, on: id, in: debate.round) }
+    }
     return terms.hasAnswerLimit && voters.allSatisfy { hasVoted($0.key, on: id, in: debate.round) }
   }
 

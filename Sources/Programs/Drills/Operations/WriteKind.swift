@@ -25,7 +25,7 @@ struct WriteKind: Sendable {
     erasure,
     exportImport, key,
     lock, ownership, webhook, setting, consultation, fieldVote, erasedAgent, erasedQuestion,
-    goneAgent,
+    goneAgent, decision,
   ]
 }
 

@@ -29,6 +29,7 @@ struct FeatureLoad {
       kinds += [.memory, .memoryFacts, .space, .erasure, .exportImport]
     }
     if features.contains(.panels) { kinds += [.consultation, .fieldVote] }
+    if features.contains(.decisions) { kinds.append(.decision) }
     if !kinds.isEmpty {
       clients = OperationsClients(
         fixture: try WriteFixture(founderURLs, operatorToken: target.operatorToken), kinds: kinds)

@@ -26,7 +26,7 @@ struct LedgerEventBuffer {
       guard let row = try rows.row(table: lookup.table, key: lookup.key, over: reads),
         let answer = try LiveTables.answerText(in: row)
       else { continue }
-      events[event].setWinner(answer.text, by: .agent(answer.author))
+      events[event].setWinner(answer.text, by: .agent(answer.author), valueForm: lookup.valueForm)
     }
     lookups = []
     return encodedBlocks

@@ -1,0 +1,201 @@
+internal import AnswerCore
+internal import HandlerKit
+internal import JSONText
+internal import Operations
+internal import Primitives
+internal import Records
+internal import ServiceKit
+internal import SwarmQueries
+internal import SwarmState
+
+/// The value of an outcome that a program can act on, in the question's type. It follows only from
+/// the final state.
+struct OutcomeValue {
+  enum Decider: String, CaseIterable {
+    /// The question's rule was met, and no ground truth differs.
+    case agents
+    /// A ground truth gave the value.
+    case resolver
+  }
+
+  private(set) var value: JSONValue?
+  private(set) var decider: Decider?
+  /// The agreement on each field as JSON; empty unless the question is decided field by field.
+  var fields = ""
+
+  init() {}
+
+  /// Without a value, such as one that was erased, there is no decider either.
+  fileprivate init(_ value: JSONValue?, by decider: Decider) {
+    self.value = value
+    self.decider = value.map { _ in decider }
+  }
+
+  /// The text of a structured value, which no single answer need equal.
+  func structuredText(in form: AnswerFormat?) -> String? {
+    guard let value, let form, form.isByField else { return nil }
+    return String(decoding: value.compact, as: UTF8.self)
+  }
+
+  private static let fieldShape = Shape.named(
+    "FieldAgreement",
+    .object([
+      .init("path", .text, note: "The field's name; nested names are joined by dots."),
+      .init("value", .json, note: "The leading value, also if it is not decided."),
+      .init("decided", .flag, note: "Whether the value meets the question's rule."),
+      .init("votes", .count, note: "The number of answers that have the value."),
+      .init("share", .number, note: "Their share of the weight."),
+      .init("low", .number, isOptional: true, note: "The lower quartile of a number."),
+      .init("high", .number, isOptional: true, note: "The upper quartile of a number."),
+    ]))
+
+  /// The fields that listed outcomes have too.
+  static let decisionProperties: [Property<OutcomeValue>] = [
+    Property(
+      "value",
+      note:
+        "The value to act on, in the question's type: the final ground truth, else the agents'"
+        + " decision. Null while there is neither."
+    ) { TypedValue($0.value) },
+    Property(
+      "decidedBy", as: .optional(.choice(Decider.allCases.map(\.rawValue))),
+      note:
+        "agents if the rule was met and no ground truth differs, else resolver; null with value."
+    ) { $0.decider?.rawValue },
+  ]
+
+  static let properties =
+    decisionProperties + [
+      Property(
+        optional: "fields", as: .list(fieldShape),
+        note: "The agreement on each field of a structured question."
+      ) { $0.fields.isEmpty ? nil : StoredJSON($0.fields) }
+    ]
+}
+
+/// A value in a question's type, or `null`.
+struct TypedValue: Described {
+  private let value: JSONValue
+
+  init(_ value: JSONValue?) { self.value = value ?? .null }
+
+  /// Reads an answer. That to a question without a type is a string.
+  init(of text: String?, in form: AnswerFormat?) {
+    self.init(text.flatMap { JSONValue(answer: $0, in: form) })
+  }
+
+  static var shape: Shape { .json }
+
+  func write(to writer: inout JSONWriter) {
+    writer.embed(String(decoding: value.compact, as: UTF8.self))
+  }
+}
+
+extension JSONValue {
+  fileprivate init?(answer text: String, in form: AnswerFormat?) {
+    guard let value = form.map({ $0.typedValue(of: text) }) ?? .string(text) else { return nil }
+    self = value
+  }
+}
+
+extension Property {
+  /// The field `winnerValue` of an outcome.
+  static func winnerValue(_ value: @escaping @Sendable (Root) -> TypedValue) -> Property {
+    Property("winnerValue", note: "winner in the question's type. It need not be decided.", value)
+  }
+}
+
+/// The final state of a question, from which its value follows.
+struct ValueSource {
+  let question: QuestionID
+  let form: AnswerFormat?
+  let choices: OfferedChoices
+  /// Whether the ledger's phase is `CONSENSUS`.
+  let isConsensus: Bool
+  let result: QuestionResult?
+  let truth: ResolutionSummary?
+  /// The key of the agents' leading answer.
+  let leader: AnswerKey?
+  /// The text of that answer; needed only without a ground truth.
+  let leaderText: String?
+  /// A ground truth that this node holds, which may not be final.
+  var liveTruth: ResolutionSummary?
+
+  fileprivate var isByField: Bool { form?.isByField ?? false }
+
+  /// Whether the rule was met. Without a result, a ground truth has replaced the phase that says so.
+  fileprivate var isDecided: Bool { result?.isDecided ?? isConsensus }
+
+  /// Whether a ground truth is the value that the agents decided.
+  fileprivate func isConfirmed(by truth: ResolutionSummary) -> Bool {
+    guard isDecided else { return false }
+    guard let form, let result, isByField else { return leader == truth.key }
+    return form.key(of: result.value) == truth.key
+  }
+}
+
+extension QuestionHandler {
+  /// Returns the value of a question.
+  func value(from source: ValueSource) throws(APIProblem) -> Deferred<OutcomeValue> {
+    try decision(from: source).map { decision in
+      var value = decision
+      value.fields = source.result?.fields ?? ""
+      return value
+    }
+  }
+
+  private func decision(from source: ValueSource) throws(APIProblem) -> Deferred<OutcomeValue> {
+    if let truth = source.truth {
+      let value = JSONValue(answer: source.choices.displayText(truth.wholeValue), in: source.form)
+      return .now(OutcomeValue(value, by: source.isConfirmed(by: truth) ? .agents : .resolver))
+    }
+    // Nobody may act on a value that an acknowledged ground truth is about to overrule.
+    let isOverruled = source.liveTruth.map { !source.isConfirmed(by: $0) } ?? false
+    guard source.isDecided, !isOverruled else { return .now(OutcomeValue()) }
+    guard let result = source.result, !result.value.isEmpty else {
+      let value = source.leaderText.flatMap { JSONValue(answer: $0, in: source.form) }
+      return .now(OutcomeValue(value, by: .agents))
+    }
+    guard source.isByField, let representative = result.representative else {
+      return .now(OutcomeValue(JSONValue(parsing: result.value), by: .agents))
+    }
+    return try posting(of: representative, to: source.question).map { posting in
+      let whole = AnswerSchema.wholeValue(
+        content: posting?.content ?? "", value: posting?.value ?? "", decided: result.value)
+      return OutcomeValue(whole, by: .agents)
+    }
+  }
+
+  private func posting(of author: QuestionResult.Representative, to question: QuestionID)
+    throws(APIProblem) -> Deferred<AnswerPosting?>
+  {
+    guard author.round > 0 else {
+      return try readFinal(.answer(question, author.agent)).map { $0?.posting }
+    }
+    let slot = DebateSlot(ofRevisionBy: author.agent, to: question, round: author.round)
+    return try readFinal(.message(at: slot)).map { $0?.posting }
+  }
+
+  /// Returns the value for a default read. Until the question is settled, that is only the
+  /// agreement on its fields.
+  func value(of report: ConsensusReport) throws(APIProblem) -> Deferred<OutcomeValue> {
+    guard report.progress.isSettled, report.progress.refusal == nil else {
+      var value = OutcomeValue()
+      if case .computed(let explained) = report.source {
+        value.fields = explained.fields?.fields ?? ""
+      }
+      return .now(value)
+    }
+    let question = report.question
+    let id = question.question
+    let isConsensus = questions.ledgerLifecycle(of: id)?.phase == .consensus
+    return try readFinal(FinalQuery.result(of: id).and(.resolution(of: id))).then {
+      rows throws(APIProblem) in
+      try value(
+        from: ValueSource(
+          question: id, form: question.form, choices: question.offeredChoices,
+          isConsensus: isConsensus, result: rows.0, truth: rows.1, leader: report.statistics.winner,
+          leaderText: report.winner, liveTruth: question.resolution))
+    }
+  }
+}
