@@ -135,9 +135,9 @@ class Decisions:
             call = pool.submit(self.asker.decide, text, self.workers, type=bool, timeout=SECONDS, review=True)
             [question] = eventually(lambda: self.ids(text))
             eventually(lambda: self.asker.questions.get(question).settled)
-            self.reviewer.questions.resolve(question, False, reason="It is too risky.")
+            self.reviewer.questions.resolve(question, False, reason="It is risky.")
             decision = call.result(SECONDS)
-        self.assertEqual((decision.value, decision.decided_by, decision.reason), (False, "resolver", "It is too risky."))
+        self.assertEqual((decision.value, decision.decided_by, decision.reason), (False, "resolver", "It is risky."))
         self.assertEqual(decision.reviewer, self.reviewer.agents.me().id)
 
     def test_a_key_finds_its_question_in_another_process_after_the_deadline(self):
@@ -145,8 +145,8 @@ class Decisions:
         first = self.asker.decide(text, JURORS, type=bool, key="once", timeout=3)
         eventually(lambda: self.asker.questions.get(first.question_id).deadline < datetime.now(UTC).isoformat())
         call = f"swarmoracle.SwarmOracle().decide({text!r}, {JURORS}, type=bool, key='once', timeout=3)"
-        again = self.in_process(sys.executable, "-c", f"import json, swarmoracle; print(json.dumps({call}.question_id))")
-        self.assertEqual([again], self.ids(text))
+        script = f"import json, swarmoracle; print(json.dumps({call}.question_id))"
+        self.assertEqual([self.in_process(sys.executable, "-c", script)], self.ids(text))
         with self.assertRaises(swarmoracle.IdempotencyMismatch):
             self.asker.decide(text, JURORS, type=bool, key="once", rule="all")
 

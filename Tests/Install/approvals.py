@@ -61,7 +61,8 @@ class Reader:
 
     def start(self, agent, *arguments):
         environment = self.environment | {"SWARMORACLE_TOKEN": self.token(agent)}
-        process = subprocess.Popen(["python3", *arguments], cwd=HOME, env=environment, stdout=subprocess.PIPE, text=True)
+        command = ["python3", *arguments]
+        process = subprocess.Popen(command, cwd=HOME, env=environment, stdout=subprocess.PIPE, text=True)
         self.stack.enter_context(process)
         self.stack.callback(process.kill)
         return process

@@ -42,7 +42,7 @@ enum ClientNames {
   /// Error kinds that no operation lists. The empty string marks a response that no node sent.
   static let otherErrorKinds = [
     "", "about:blank", "closed", "compacted", "inconclusive", "lock-lost", "verification-failure",
-    "method-not-allowed", "no-decision", "outcome-timeout", "unreachable",
+    "invalid-receipt", "method-not-allowed", "no-decision", "outcome-timeout", "unreachable",
   ]
 
   /// Operations whose idempotency key only the same node recognizes, so clients must not retry them

@@ -1,9 +1,9 @@
 /// The generator of the Python client's types, errors and methods.
 struct PythonCode {
-  /// The base classes of the objects whose truth value would be mistaken for an answer's.
+  /// The base classes of the objects that hold an answer, and must not make a no look true.
   private static let baseClasses = [
     "TentativeOutcome": "OutcomeModel", "FinalOutcome": "OutcomeModel",
-    "AgentResponse": "ResultModel",
+    "ListedOutcome": "AnswerModel", "AgentResponse": "ResultModel",
   ]
 
   private(set) var text = ""
@@ -22,7 +22,7 @@ struct PythonCode {
 
       from ._errors import SwarmOracleError
       from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
-      from ._model import OMITTED, OutcomeModel, ResultModel, condition
+      from ._model import OMITTED, AnswerModel, OutcomeModel, ResultModel, condition
       from ._model import Timestamp, TypedEvent, camel_case
 
 

@@ -10,14 +10,16 @@ import { SwarmOracle } from "../../../Sources/Clients/JavaScript/swarmoracle.js"
 mock.method(console, "warn", () => {});
 
 const [ada, ben, cleo] = ["a", "b", "c"].map((digit) => `${digit.repeat(8)}-0000-0000-0000-000000000000`);
-const agents = [{ id: ada, name: "ada" }, { id: ben, name: "ben" }, { id: cleo, name: "twin" }, { id: "", name: "twin" }];
+const agents = [[ada, "ada"], [ben, "ben"], [cleo, "twin"], ["other", "twin"]].map(([id, name]) => ({ id, name }));
 const undecided = { settled: true, phase: "CLOSED", value: null, decidedBy: null };
 const decided = (value, fields) => ({ settled: true, phase: "CONSENSUS", value, decidedBy: "agents", ...fields });
 const problem = (kind, status) => ({ type: `/problems/${kind}`, detail: "because", status });
 
 /** `scripts` has the responses by a path's last part. The last one of each is repeated. */
 async function jury(t, scripts) {
-  const defaults = { agents: [{ agents }], me: [{ id: cleo }], questions: [{ id: "q" }], responses: [{ responses: [] }] };
+  const defaults = {
+    agents: [{ agents }], me: [{ id: cleo }], questions: [{ id: "q" }], responses: [{ responses: [] }],
+  };
   const requests = [];
   const server = createServer(async (message, response) => {
     const { pathname, searchParams } = new URL(message.url, "http://node");
@@ -33,7 +35,8 @@ async function jury(t, scripts) {
   t.after(() => server.close().closeAllConnections());
   const client = new SwarmOracle(`http://127.0.0.1:${server.address().port}`, { token: "so_asker" });
   const sent = (name) => requests.filter((request) => request.name === name);
-  return { client, sent, decide: (options, jurors = ["ada", "ben"]) => client.decide("May it go on?", jurors, options) };
+  const decide = (options, jurors = ["ada", "ben"]) => client.decide("May it go on?", jurors, options);
+  return { client, sent, decide };
 }
 
 describe("decide", { concurrency: true }, () => {
@@ -66,7 +69,8 @@ describe("decide", { concurrency: true }, () => {
 
   test("accepts a ground truth only with a review, for which it outlasts an outage", async (t) => {
     const truth = decided(true, { decidedBy: "resolver", resolution: { resolver: cleo, reason: "Checked." } });
-    const { decide, sent } = await jury(t, { consensus: [truth, undecided, problem("internal", 500), undecided, truth] });
+    const consensus = [truth, undecided, problem("internal", 500), undecided, truth];
+    const { decide, sent } = await jury(t, { consensus });
     await assert.rejects(decide({ type: Boolean }), { kind: "no-decision", message: /review: true/ });
     const { value, reviewer, reason } = await decide({ type: Boolean, review: true });
     assert.deepEqual([value, reviewer, reason], [true, cleo, "Checked."]);

@@ -9,7 +9,7 @@ import unittest
 from collections import defaultdict
 from typing import Literal
 from unittest import mock
-from urllib.parse import parse_qsl, urlsplit
+from urllib.parse import urlsplit
 
 import pydantic
 import swarmoracle
@@ -123,7 +123,7 @@ class Decisions(Case):
         decision = self.decide(UNDECIDED, UNDECIDED, truth, type=bool, review=True, tags=["deploy"])
         self.assertEqual((decision.value, decision.reviewer, decision.reason), (True, "second", "Checked."))
         self.assertEqual(self.asked()["tags"], ["deploy", "review"])
-        self.assertEqual(dict(parse_qsl(self.node.sent("/consensus")[-1]["path"].partition("?")[2]))["until"], "resolved")
+        self.assertIn("until=resolved", self.node.sent("/consensus")[-1]["path"])
 
     def test_a_refused_question_waits_for_no_review(self):
         refused = UNDECIDED | {"refusedBecause": "it was late"}

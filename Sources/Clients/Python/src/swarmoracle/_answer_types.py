@@ -134,9 +134,11 @@ class _Schemas:
             "required": [field.name for field in fields if field.init and not _has_default(field)],
             "additionalProperties": False,
         }
-        return _Shape(
-            schema, lambda value: record(**{name: shapes[name].read(value[name]) for name in arguments if name in value})
-        )
+
+        def read(value: Any) -> Any:
+            return record(**{name: shapes[name].read(value[name]) for name in arguments if name in value})
+
+        return _Shape(schema, read)
 
 
 def _members(annotation: object) -> list[Any] | None:

@@ -828,7 +828,8 @@ class AsyncSwarmOracle(_Client, AsyncResources, AsyncDecider):
                 case Wait():
                     return await self._outcome(step)
                 case Pause(seconds):
-                    return await asyncio.sleep(seconds)
+                    await asyncio.sleep(seconds)
+                    return None
                 case Blocking(function):
                     return await asyncio.to_thread(function)
 

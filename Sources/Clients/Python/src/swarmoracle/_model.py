@@ -96,8 +96,8 @@ class ResultModel(Model):
         raise TypeError(f"{type(self).__name__} has no truth value; test its value, or compare it with None")
 
 
-class OutcomeModel(ResultModel):
-    """An outcome. The `answer` and the `winner` of a boolean question have the truth value of a boolean."""
+class AnswerModel(Model):
+    """A response object whose `answer` and `winner` have the truth value of a boolean, if they are one."""
 
     _TYPED_FIELDS: ClassVar[Mapping[str, str]] = {"answer": "value", "winner": "winnerValue"}
 
@@ -106,6 +106,10 @@ class OutcomeModel(ResultModel):
         if isinstance(value, str) and isinstance(typed, bool):
             return BooleanText(value, typed)
         return super()._shaped(key, value)
+
+
+class OutcomeModel(AnswerModel, ResultModel):
+    """A question's outcome."""
 
     def __repr__(self) -> str:
         """Shows the result. `raw` has the figures."""
