@@ -97,7 +97,12 @@ import Testing
     #expect(forms.map(\.type.rawValue) == Array(17...23))
     #expect(forms.map { AnswerFormat.TypeCode(rawValue: $0.type.rawValue) } == forms.map(\.type))
     #expect(forms.dropFirst().allSatisfy { $0.protocolVersion == 10 })
-    #expect(forms.dropFirst(2).map { $0.key(of: "1").description } == [])
+    #expect(
+      forms.dropFirst(2).map { $0.key(of: "1").description } == [
+        "7f3c863a-a0a8-df70-1ae5-bde373ac365e", "0855aed6-a74e-3835-f1b9-b816c3150507",
+        "05af3107-a400-0ff2-3474-77ffd600000d", "05af3107-a400-0ff2-7e45-ae55b500000e",
+        "6ccac9b3-e224-0433-c48f-6dc5046e3e0d",
+      ])
   }
 
   /// Stored keys of choices end in any byte, and must be read as they were.

@@ -98,10 +98,10 @@ import Testing
     }
   }
 
-  @Test func `a final answer names a choice`() {
+  @Test func `a final answer names a choice in a draft`() {
     #expect(
       AnswerFormat(.choice).choice(
-        named: "Venus is hot.\nFinal answer: Mars", among: ["Venus", "Mars"]) == 1)
+        inDraft: "Venus is hot.\nFinal answer: Mars", among: ["Venus", "Mars"]) == 1)
   }
 
   @Test(arguments: ["It fell by 5%.", "The server returned error 429.", "I am 42% sure."])

@@ -57,8 +57,11 @@ extension SwarmEvent {
     public let content: String?
     /// True if the texts are omitted because the question has respondents and is open.
     public let hidden: Bool?
-    /// From 0 to 1; `nil` for a commitment.
-    /// Self-rated by the agent.
+    /// True if the agent declined to answer.
+    public let passed: Bool?
+    /// True if the agent could not answer.
+    public let failed: Bool?
+    /// Self-rated, from 0 to 1; `nil` for a commitment.
     public let confidence: Double?
     /// The agent's stake; `nil` in a revision.
     public let stake: Double?

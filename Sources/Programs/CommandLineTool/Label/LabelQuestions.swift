@@ -119,7 +119,10 @@ struct LabelQuestions {
         guard let id = Identifier<Attempt>(text: try question.id(of: "a question")),
           let outcome = question["outcome"], let values = outcome["values"]?.array
         else { throw WorkFailure("the response has a question without its outcome") }
-        let pairs = values.map { ($0["agent"]?.string ?? "", $0["value"] ?? .null) }
+        // A failure counts as no answer, so that its row is asked again.
+        let pairs = values.filter { $0["failed"] != .bool(true) }.map {
+          ($0["agent"]?.string ?? "", $0["value"] ?? .null)
+        }
         outcomes[id] = Outcome(
           isSettled: question["settled"]?.bool ?? false,
           isResolved: question.nonNull("resolution") != nil, answer: outcome["answer"] ?? .null,
