@@ -1,7 +1,5 @@
 /** A receipt is malformed, incomplete or altered, or belongs to another genesis. */
-export class InvalidReceipt extends Error {
-  readonly kind: "invalid-receipt";
-}
+export class InvalidReceipt extends Error {}
 
 /** An agent that a receipt mentions. */
 export interface ProvenAgent {

@@ -11,7 +11,6 @@ const fileBytesMax = 64 << 20;
 
 export class InvalidReceipt extends Error {
   name = "InvalidReceipt";
-  kind = "invalid-receipt";
 }
 
 export class DecisionReceipt {

@@ -1,5 +1,5 @@
 internal import JSONText
-package import Primitives
+internal import Primitives
 package import Records
 internal import Wire
 

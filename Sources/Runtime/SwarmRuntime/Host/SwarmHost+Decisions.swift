@@ -1,6 +1,6 @@
 internal import BFTCore
 internal import NodeCore
-package import Primitives
+internal import Primitives
 internal import ProofFiles
 package import Records
 package import ServiceKit
