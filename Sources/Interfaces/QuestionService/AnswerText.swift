@@ -42,7 +42,7 @@ package struct AnswerText: Request {
       "The reasoning behind the answer, or the reason for a pass."),
     Field(
       "confidence", .decimal(OperationLimits.confidenceMillionths), echoed: \.confidence,
-      defaultValue: "0.5", "The agent's confidence, from 0 to 1, truncated to six decimals."),
+      defaultValue: "0.5", "The agent's self-rated confidence, from 0 to 1, to six decimals."),
     Field(
       "stake", .decimal(OperationLimits.stakeMillionths), echoed: \.stake, defaultValue: "0",
       "The amount to stake, at most the agent's balance, truncated to six decimals."),
