@@ -9,7 +9,7 @@ import Testing
   @Test func `the ledger lists its tables in their released order`() {
     let live: [UInt16] = [
       1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 14, 18, 64, 65, 66, 67, 68, 69, 70, 71, 88, 97, 120,
-      121, 143, 156, 157, 158,
+      121, 143, 156, 157, 158, 164, 165,
     ]
     let own: [UInt16] = [
       32, 33, 34, 35, 36, 37, 38, 39, 40, 41, 42, 44, 45, 46, 47, 48, 56, 57, 58, 59, 61, 62, 63,
@@ -20,13 +20,16 @@ import Testing
   }
 
   @Test func `a question is loaded from its tables in their released order`() {
-    #expect(StoredQuestion.schemas.map(\.number) == [2, 64, 69, 156, 157, 4, 70, 158, 121])
+    #expect(
+      StoredQuestion.schemas.map(\.number) == [2, 64, 69, 156, 157, 164, 4, 70, 158, 165, 121])
     #expect(
       StoredQuestion.schemas.filter { $0.parent != nil }.map(\.number) == [
-        64, 69, 156, 157, 70, 158,
+        64, 69, 156, 157, 164, 70, 158, 165,
       ])
     #expect(
-      Ledger.unloadedSchemas.map(\.number) == [2, 64, 69, 156, 157, 4, 70, 158, 121, 33, 44, 56])
+      Ledger.unloadedSchemas.map(\.number) == [
+        2, 64, 69, 156, 157, 164, 4, 70, 158, 165, 121, 33, 44, 56,
+      ])
     #expect(Ledger.settlementSchemas.map(\.number) == [33, 44, 56, 121])
     #expect(Ledger.evictableTables == [3, 68, 34, 58])
   }
@@ -40,7 +43,8 @@ import Testing
     #expect(Ledger.ageSchemas.map(\.number) == [33, 47, 56, 61])
     #expect(
       Ledger.expiringSchemas.map(\.number) == [
-        2, 64, 69, 156, 157, 4, 70, 158, 121, 3, 18, 68, 34, 44, 57, 58, 62, 144, 159,
+        2, 64, 69, 156, 157, 164, 4, 70, 158, 165, 121, 3, 18, 68, 34, 44, 57, 58, 62, 144, 159,
+        170, 171,
       ])
   }
 
@@ -48,14 +52,16 @@ import Testing
     #expect(
       StateRestorer.historyTables.sorted() == [
         2, 3, 4, 11, 12, 14, 18, 33, 34, 39, 44, 56, 57, 58, 61, 62, 64, 68, 69, 70, 121, 138, 139,
-        140, 143, 144, 145, 146, 149, 156, 157, 158, 159, 160,
+        140, 143, 144, 145, 146, 149, 156, 157, 158, 159, 160, 164, 165, 170, 171,
       ])
   }
 
   @Test(
     arguments: [
       (false, [3, 12, 14, 18, 68, 135]),
-      (true, [2, 3, 4, 11, 12, 14, 18, 25, 64, 68, 69, 70, 121, 135, 143, 156, 157, 158]),
+      (
+        true, [2, 3, 4, 11, 12, 14, 18, 25, 64, 68, 69, 70, 121, 135, 143, 156, 157, 158, 164, 165]
+      ),
     ] as [(Bool, [UInt16])])
   func `the live tables' startup skips what stays in storage`(skipsHistory: Bool, numbers: [UInt16])
   {
@@ -71,7 +77,7 @@ import Testing
         .question,
         [
           2, 3, 4, 33, 34, 39, 44, 47, 56, 57, 58, 59, 61, 62, 64, 68, 69, 70, 144, 156, 157, 158,
-          159,
+          159, 164, 165, 170, 171,
         ]
       ),
       (.period, [11, 18, 138, 139, 140, 160]), (.memory, [14]),

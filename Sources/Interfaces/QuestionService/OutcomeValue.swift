@@ -123,7 +123,7 @@ struct ValueSource {
 
   fileprivate var isByField: Bool { form?.isByField ?? false }
 
-  /// Whether the rule was met. Without a result, a ground truth has replaced the phase that says so.
+  /// Whether the rule was met. Without a result, only the phase tells, until a ground truth.
   fileprivate var isDecided: Bool { result?.isDecided ?? isConsensus }
 
   /// Whether a ground truth is the value that the agents decided.

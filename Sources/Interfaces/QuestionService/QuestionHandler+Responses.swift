@@ -138,8 +138,9 @@ extension QuestionHandler {
     let answersByAgent = Dictionary(answers.map { ($0.row.agent, $0) }) { $1 }
     return try readFirst(page.agents.map { Query.agent($0) }).map { rows in
       let responses = zip(page.agents, rows).map { agent, row in
-        AgentResponse(
-          agent: agent, name: row?.profile.name, answer: answersByAgent[agent], progress: progress)
+        let name = row?.registration.name.unpadded(to: OperationLimits.name.lowerBound)
+        return AgentResponse(
+          agent: agent, name: name, answer: answersByAgent[agent], progress: progress)
       }
       return Page(responses, next: next)
     }

@@ -31,7 +31,7 @@ extension QuestionReader {
     wait(on: .work(context.agent.agent), for: context, until: deadline)
   }
 
-  /// Completes when a question reaches a milestone, at the deadline, or when the node stops serving.
+  /// Completes at a milestone of a question, at the deadline, or when the node stops serving.
   /// A node that finalizes nothing waits only for the end of the phase or the ground truth.
   /// `fallback` stands in for a question that only the ledger has.
   package func waitForEnd(
