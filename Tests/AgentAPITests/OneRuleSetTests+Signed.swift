@@ -15,11 +15,12 @@ import Wire
 private struct Signer {
   private static let token = "the-token-of-the-agent-that-signs"
 
-  let http = TestClient(finality: true)
+  let http: TestClient
   let key = SigningKey(seed: Digest(words: 1, 2, 3, 4))
   var agent: AgentID { AgentID(publicKey: key.publicKey) }
 
-  init() {
+  init(version: UInt16 = ProtocolVersion.latest) {
+    http = TestClient(over: TestNode(protocolVersion: version), finality: true)
     let registration = AgentRegistration(
       agent: agent, name: "Ada", description: "", platform: "custom", specialties: [],
       capabilities: .ask, tokenDigest: Blake2b.hash(Array(Self.token.utf8), .bearerToken))
@@ -39,8 +40,11 @@ private struct Signer {
   }
 
   func ask(_ form: AnswerFormat, boundsWeights: Bool) -> Reply {
-    var posting = QuestionPosting(
-      terms: QuestionTerms(form, policy: QuestionPolicy(boundsWeights: boundsWeights)))
+    ask(QuestionTerms(form, policy: QuestionPolicy(boundsWeights: boundsWeights)))
+  }
+
+  func ask(_ terms: QuestionTerms) -> Reply {
+    var posting = QuestionPosting(terms: terms)
     posting.asker = agent
     posting.text = "What does it cost?"
     posting.minimumAnswers = 1
@@ -68,6 +72,19 @@ extension OneRuleSetTests {
   func `a signed question with earlier rules is refused`(form: AnswerFormat, boundsWeights: Bool) {
     let reply = Signer().ask(form, boundsWeights: boundsWeights)
     #expect(reply.errors == ["signed invalid"], "\(reply.text)")
+  }
+
+  @Test func `a signed question with a bitmap needs its version, a bare form and a valid schema`() {
+    let bare = QuestionTerms(asking: AnswerFormat(.boolean).bare)
+    #expect(Signer().ask(bare).status == 201)
+    #expect(Signer(version: ProtocolVersion.floor).ask(bare).problem == "not-ready")
+    #expect(
+      Signer().ask(QuestionTerms(asking: AnswerFormat(.boolean))).errors == ["signed invalid"])
+    var structured = QuestionTerms(asking: AnswerFormat(.structured))
+    structured.schema = "no JSON"
+    #expect(Signer().ask(structured).errors.first?.hasPrefix("schema") == true)
+    structured.form = structured.form.byField
+    #expect(Signer().ask(structured).errors == ["signed invalid"])
   }
 
   /// The panel does not exist, which is checked afterwards.

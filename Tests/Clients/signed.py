@@ -51,7 +51,7 @@ REVIEWS = [
 
 class Vectors(unittest.TestCase):
     def test_the_sdk_reproduces_every_envelope_that_a_client_makes(self):
-        for name in "signatures.json", "signatures-v9.json":
+        for name in "signatures.json", "signatures-v9.json", "signatures-v10.json":
             self.check(json.loads((ROOT / "Tests/Vectors" / name).read_bytes()))
 
     def test_a_truth_takes_the_keys_of_the_drafts_that_state_it(self):
@@ -290,6 +290,51 @@ class Questions(Case):
         subprocess.run(
             ["node", "--test", ROOT / "Tests/Clients/JavaScript/signed.mjs"], env=os.environ | variables, check=True
         )
+
+
+class Rules(Case):
+    def ask(self, **body):
+        body |= {"text": QUESTION, "respondents": [agent.agents.me().id for agent in self.agents]}
+        return self.asker.call(dict, "POST", "/v1/questions", body=body)["id"]
+
+    def post(self, client, question, action, **body):
+        return client.call(dict, "POST", f"/v1/questions/{question}/{action}", body=body)
+
+    def decision(self, question, urls=None):
+        client = self.client("asker", urls)
+        client.allow_inconclusive = True
+        outcome = client.outcome(question).raw
+        return outcome["value"], outcome["decidedBy"]
+
+    def test_a_rule_that_is_met_gives_a_typed_value(self):
+        question = self.ask(type="boolean", rule=2)
+        view = self.agents[0].questions.get(question).raw
+        self.assertEqual((view["rule"], view["votesRequired"], view["minimumAnswers"]), ("atLeast", 2, 2))
+        self.refused("invalid", self.agents[0].answers.submit, question, value="Yes... actually no")
+        self.agents[0].answers.submit(question, value="No.")
+        self.command("agent-2", "agent", "answer", question, "false")
+        self.assertEqual(self.decision(question), (False, "agents"))
+        self.post(self.asker, question, "resolve", value=False, reason="There is no backup.")
+        self.assertEqual(self.decision(question), (False, "agents"))
+        self.post(self.asker, question, "resolve", value=True, replaces=False, reason="There is one.")
+        self.assertEqual(self.decision(question), (True, "resolver"))
+        self.assertEqual(self.asker.outcome(question).raw["resolution"]["reason"], "There is one.")
+
+    def test_a_failure_is_signed_and_is_no_vote(self):
+        question = self.ask(type="boolean", rule="all")
+        for agent in self.agents[:2]:
+            agent.answers.submit(question, value="yes")
+        self.assertTrue(self.post(self.agents[2], question, "answers", failure="Timeout")["failed"])
+        self.refused("already-answered", self.agents[2].answers.submit, question, value="yes")
+        self.assertEqual(self.decision(question), (None, None))
+
+    def test_structured_answers_are_compared_whole(self):
+        question = self.ask(schema=REVIEW | {"type": "object"}, rule="majority")
+        self.assertEqual(self.agents[0].questions.get(question).raw["schema"]["properties"], REVIEW["properties"])
+        self.post(self.agents[0], question, "answers", value={"verdict": "reject", "risk": "low"})
+        self.post(self.agents[1], question, "answers", value={"verdict": "reject", "risk": "high"})
+        self.command("agent-3", "agent", "answer", question, '{"risk": "high", "verdict": "reject"}')
+        self.assertEqual(self.decision(question), ({"verdict": "reject", "risk": "high"}, "agents"))
 
 
 class Rows(Case):
@@ -532,8 +577,8 @@ class Panels(Case):
             self.assertEqual(self.verifiers(result.verdict | {"texts": texts}), [1, 1])
         self.assertEqual(self.verifiers(self.asker.consultations.receipt(consultation).raw)[0], 0)
 
-    def test_only_a_policy_needs_the_long_forms_of_the_operations(self):
-        for options, tags in ({}, [39, 40]), ({"grace_seconds": 60}, [43, 44]):
+    def test_a_consultation_and_its_drafts_have_the_long_forms(self):
+        for options, tags in ({}, [43, 44]), ({"grace_seconds": 60}, [43, 44]):
             subject = uuid.UUID(self.consult(*["Canberra"] * 3, **options))
             self.asker.consultations.get(str(subject), wait_milliseconds=30_000)
             proof = json.dumps(self.asker.consultations.receipt(str(subject)).raw["proof"])
@@ -696,6 +741,24 @@ class LyingNode(Case):
         (listed,) = client.questions.list(include="outcomes")
         self.assertEqual((listed.tags, listed.metadata), (["job"], {"row": "first"}))
         self.assertEqual({listed.outcome.answer, listed.outcome.leading, client.outcome(question).answer}, {"Canberra"})
+
+    def test_a_claimed_decision_is_never_returned(self):
+        respondents = [agent.agents.me().id for agent in self.agents]
+        claims = {"value": True, "decidedBy": "agents", "rule": "weighted"}
+
+        def change(status, text):
+            reply = json.loads(text)
+            return status, json.dumps(reply | claims if "decidedBy" in reply else reply)
+
+        liar = self.client("asker", self.proxy(change=change))
+        liar.allow_inconclusive = True
+        body = {"text": QUESTION, "type": "boolean", "rule": "all", "respondents": respondents}
+        for values, expected in (["no"] * 3, [False, "agents", "all"]), (["yes", "no"], [None, None, "all"]):
+            question = self.asker.call(dict, "POST", "/v1/questions", body=body)["id"]
+            self.assertIsNone(liar.questions.consensus(question).raw["value"])
+            for agent, value in zip(self.agents, values, strict=False):
+                agent.answers.submit(question, value=value)
+            self.assertEqual([liar.outcome(question).raw[name] for name in claims], expected)
 
     def test_a_swallowed_write_is_repeated_elsewhere(self):
         question, liar = self.asker.questions.ask(QUESTION).id, self.proxy(swallows=True)

@@ -36,6 +36,10 @@ class Writer:
     def __init__(self, cluster, swarm, node, level):
         self.swarm, self.level, self.written = swarm, level, []
         self.asker, self.agent = (cluster.agent(name, node=node, swarm=swarm) for name in ("asker", "agent"))
+        if swarm == "signed":
+            # A signing client asks only under the new protocol version.
+            token = cluster.operator(swarm=swarm).agents.register("asker", custodial=True).api_key
+            self.asker = cluster.client(token, node=node, swarm=swarm)
         self.operator = cluster.operator(node=node)
         self.agent.collections.define(level, "lww", consistency="final")
 
@@ -182,6 +186,8 @@ class Upgrade(unittest.TestCase):
     def check(self, writer):
         for node in NODES:
             client = self.cluster.client(writer.agent.token, node=node, failover=False, swarm=writer.swarm)
+            # A node could have chosen the respondents of a custodial asker.
+            client.allow_inconclusive = True
             for text, question, memory in writer.written:
                 self.assertEqual(client.outcome(question).winner, text)
                 self.assertEqual(client.records.get(writer.level, text).value, text)

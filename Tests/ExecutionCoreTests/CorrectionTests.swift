@@ -83,6 +83,19 @@ struct CorrectionTests {
     #expect(tables.allSatisfy { swarm.history.rows(of: $0).isEmpty })
   }
 
+  @Test func `a rule and a reason survive a restart, and expire with their question`() throws {
+    var swarm = try SignedSwarm()
+    let question = try swarm.decideByPerson()
+    swarm.history.ledger = try swarm.history.reopened()
+    try swarm.accept(swarm.correction(question, to: "Oslo") { $0.details.reason = "A typo." })
+    let summary = try #require(swarm.history.ledger.tables.question(question))
+    #expect(summary.terms?.rule == .all && summary.resolution?.details.reason == "A typo.")
+    let tables = [LiveTables.ruleSchema, LiveTables.truthDetailsSchema]
+    #expect(tables.map { swarm.history.rows(of: $0).count } == [1, 1])
+    try swarm.expireAll()
+    #expect(tables.allSatisfy { swarm.history.rows(of: $0).isEmpty })
+  }
+
   @Test func `a history takes back its latest grade of a kind`() {
     var history = AgentHistory()
     for grade in [true, false, true, true, nil] { history.append(grade: grade) }

@@ -22,7 +22,7 @@ struct SignatureVectorTests {
       return try JSONValue.parse(Array(Data(contentsOf: tests.appending(path: "Vectors/\(name)"))))
     }
     file = try read("signatures.json")
-    added = try ["signatures-v8.json", "signatures-v9.json"].flatMap { try read($0)["valid"].list }
+    added = try (8...10).flatMap { try read("signatures-v\($0).json")["valid"].list }
     authority = try SigningAuthority(
       chain: ChainID(digest: file["chain"].digest),
       admin: AgentID(publicKey: (file["keys"]?["admin"]?["public"]).digest))
@@ -58,7 +58,7 @@ struct SignatureVectorTests {
       if let task = vector.nonNull("task") { #expect(try content(task).context == context) }
       if case .panel(.define(let body)) = operation { panel = body }
       if case .panel(.consult) = operation { #expect(panel.context == context) }
-      if [32, 39, 43, 46, 47, 97, 98].contains(operation.header.tag) {
+      if [32, 39, 43, 46, 47, 97, 98, 102].contains(operation.header.tag) {
         #expect(try (operation.subjectID() as QuestionID).bytes == (vector["fields"]?["id"]).bytes)
       }
       tags.insert(operation.header.tag)
@@ -78,7 +78,7 @@ struct SignatureVectorTests {
     }
   }
 
-  @Test func `the encodings of protocol versions 8 and 9 decode to their fields`() throws {
+  @Test func `the encodings of protocol versions 8 to 10 decode to their fields`() throws {
     for vector in added {
       let operation = try authority.open(vector["envelope"].bytes).operation
       var fields = fields(of: operation)
@@ -157,7 +157,7 @@ struct SignatureVectorTests {
       return join(
         [
           "id": body.question.bytes, "value": body.value, "number": body.correction?.number,
-          "replaced": body.correction?.replaced,
+          "replaced": body.correction?.replaced, "reason": body.details.reason,
         ], body.form)
     case .answer(let body):
       return join(
@@ -198,6 +198,7 @@ struct SignatureVectorTests {
         "closeAfterAnswers": part.policy?.closeAfterAnswers,
         "forfeit": part.policy?.forfeitMillionths, "limitNewcomers": part.policy?.limitsNewcomers,
         "tags": part.labels?.tagLines, "metadata": part.labels?.metadata,
+        "rule": part.rule.code, "votes": part.votesRequired, "schema": part.schema,
       ]
     default: [:]
     }

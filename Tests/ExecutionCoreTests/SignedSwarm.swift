@@ -18,6 +18,7 @@ struct SignedSwarm {
   static let asker = agents[5]
   static let form = AnswerFormat(.short).lenient
   static let signedTags = Set<UInt8>([1, 57]).union(25...35).union(37...47).union(93...99)
+    .union(102...103)
 
   var history: History
   /// Each envelope of `accept`, with the state before its block.
@@ -257,6 +258,28 @@ extension SignedSwarm {
       try finish(
         ask(respondents: respondents, labels: QuestionLabels(tags: ["job"], metadata: "{}")))
     }
+    try decideByPerson()
+  }
+
+  /// Asks a question with a rule, whose only respondent fails, and declares its ground truth.
+  @discardableResult
+  mutating func decideByPerson() throws -> QuestionID {
+    var terms = QuestionTerms(asking: Self.form)
+    terms.respondents = [Self.agents[0]]
+    terms.rule = .all
+    var body = QuestionPosting(
+      question: QuestionID(high: 0, low: 0), asker: Self.asker, terms: terms,
+      text: "Which city is it?", category: .factual, deadlineMilliseconds: now + 5_000,
+      minimumAnswers: 1, choices: [])
+    body.question = SwarmOperation.ask(body).subjectID()
+    try accept(.ask(body))
+    var failure = answer(body.question, by: 0, "")
+    failure.form = .failure
+    var truth = Resolution(
+      question: body.question, resolver: Self.asker, form: Self.form, value: "Rome")
+    truth.details.reason = "The atlas says so."
+    try accept(.answer(failure), .resolve(truth))
+    return body.question
   }
 
   private mutating func tourPanels() throws {

@@ -15,7 +15,9 @@ import Testing
     #expect(Self.samples.filter { $0.protocolVersion == 0 }.map(\.header.tag) == [])
   }
 
-  @Test(arguments: [(80...83, 7), (84...91, 8), (92...101, 9)] as [(ClosedRange<UInt8>, UInt16)])
+  @Test(
+    arguments: [(80...83, 7), (84...91, 8), (92...101, 9), (102...103, 10)]
+      as [(ClosedRange<UInt8>, UInt16)])
   func `the high tags keep their versions`(tags: ClosedRange<UInt8>, version: UInt16) {
     let operations = Self.samples.filter { tags.contains($0.header.tag) }
     #expect(operations.map(\.protocolVersion) == tags.map { _ in version })

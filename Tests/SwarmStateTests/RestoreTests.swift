@@ -1,3 +1,4 @@
+import AnswerCore
 import Operations
 import Primitives
 import Records
@@ -14,9 +15,19 @@ import Wire
     let labelsAndCorrections = SwarmOperation.samples(using: &generator).filter {
       [97, 99].contains($0.header.tag)
     }
+    var ask = Samples.posting(minimumAnswers: 1)
+    ask.question = QuestionID(high: 7, low: 7)
+    ask.choices = []
+    ask.terms = QuestionTerms(asking: AnswerFormat(.short))
+    ask.terms?.respondents = [Samples.bob]
+    ask.terms?.rule = .all
+    var truth = Resolution(
+      question: ask.question, resolver: Samples.judge, form: ask.form, value: "Oslo")
+    truth.details.reason = "The atlas says so."
     let operations: [SwarmOperation] =
       [.register(Samples.registration(Samples.judge, name: "Judge", capabilities: .all))]
       + Samples.all.filter { $0 != .ask(Samples.posting()) } + labelsAndCorrections
+      + [.ask(ask), .resolve(truth)]
     for (index, operation) in operations.enumerated() {
       tables.apply(operation.encoded, at: Samples.stamp(UInt64(index) + 1), into: &rows)
     }

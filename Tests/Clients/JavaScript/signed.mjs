@@ -84,7 +84,7 @@ const changeView = (reply) => reply.replaceAll("Australia", "Argentina");
 const changeStatement = (reply) => changeView(reply).replaceAll(utf8("Australia"), utf8("Argentina"));
 
 test("envelopes match the vectors", async () => {
-  for (const file of ["signatures.json", "signatures-v9.json"]) await checkVectors(file);
+  for (const file of ["signatures.json", "signatures-v9.json", "signatures-v10.json"]) await checkVectors(file);
 });
 
 test("a truth takes the keys of the drafts that state it", () => {
@@ -128,7 +128,7 @@ async function checkVectors(file) {
     if ([35, 37].includes(fields.tag)) continue;
     assert.equal(await envelope(fields, context, chain, await signerOf(keys[signer].seed)), expected, name);
     if (task) assert.equal(await taskContext(task), context, name);
-    if ([32, 39, 47, 97, 98].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
+    if ([32, 39, 47, 97, 98, 102].includes(fields.tag)) assert.equal(await subjectId(fields), fields.id, name);
   }
 }
 
@@ -219,6 +219,23 @@ function questionTests() {
       assert.deepEqual([phase, resolution.value], ["VERIFIED", "Canberra"]);
     });
   }
+
+  test("a rule decides a structured value, which no node can change", async (t) => {
+    const schema = { type: "object", properties: { risk: { enum: ["low", "high"] }, safe: { type: "boolean" } } };
+    const { id } = await asker.questions.ask(text, { schema, rule: 2, respondents: members.map(({ id }) => id) });
+    const view = await members[0].questions.get(id);
+    assert.deepEqual([view.type, view.schema, view.rule, view.votesRequired], ["structured", schema, "atLeast", 2]);
+    await members[0].answers.submit(id, { failure: "Timeout" });
+    await members[1].answers.submit(id, { value: { safe: false, risk: "high" } });
+    await members[2].answers.submit(id, { value: '{"risk": "high", "safe": false}' });
+    await asker.outcome(id);
+    const change = (reply, url) => (url.includes("/consensus") ? reply.replaceAll("high", "low") : reply);
+    const decided = await connect(asker, await proxy(t, { change })).outcome(id);
+    assert.deepEqual([decided.value, decided.decidedBy], [{ risk: "high", safe: false }, "agents"]);
+    await asker.questions.resolve(id, { risk: "low", safe: true }, { reason: "It has a backup." });
+    const { value, decidedBy, resolution } = await asker.outcome(id);
+    assert.deepEqual([value.safe, decidedBy, resolution.reason], [true, "resolver", "It has a backup."]);
+  });
 
   test("closing after one agent's batch is inconclusive", async () => {
     const ids = await Promise.all([ask({ minimumAnswers: 1 }), ask({ minimumAnswers: 1, choices: undefined })]);
@@ -401,8 +418,8 @@ function panelTests() {
     }
   });
 
-  test("only a policy needs the long forms of the operations", async () => {
-    for (const [options, tags] of [[{}, [39, 40]], [{ graceSeconds: 60 }, [43, 44]]]) {
+  test("a consultation and its drafts have the long forms", async () => {
+    for (const [options, tags] of [[{}, [43, 44]], [{ graceSeconds: 60 }, [43, 44]]]) {
       await asker.panels.put("single", [members[0].id], options);
       const { id } = await asker.consultations.create(text, { panel: "single", waitMilliseconds: 0 });
       await members[0].consultations.contribute(id, 0, { content: "It is Canberra." });
