@@ -77,13 +77,24 @@ class Agreement(unittest.TestCase):
         self.assertEqual(self.chat("Name a city.")[1]["agreeing"], 1)
 
     def test_formulas_tags_and_introduced_json_are_compared(self):
-        for question, replies in [
-            ("Simplify it.", [r"So \boxed{x+1}", r"We get \boxed{x + 1}", r"Hence \boxed{x +1}"]),
-            ("Choose one.", [f"{lead} <answer>C</answer>" for lead in ("It follows.", "I guess.", "Clearly.")]),
-            ("Reply in JSON.", ['{"a": 1}', 'Here it is: {"a":1}', 'Sure:\n```json\n{"a": 1}\n```']),
+        for question, replies, value in [
+            ("Simplify it.", [r"So \boxed{x+1}", r"We get \boxed{x + 1}", r"Hence \boxed{x +1}"], "x + 1"),
+            ("Choose one.", [f"{lead} <answer>C</answer>" for lead in ("It follows.", "I guess.", "Clearly.")], "C"),
+            ("Reply in JSON.", ['{"a": 1}', 'Here it is: {"a":1}', 'Sure:\n```json\n{"a": 1}\n```'], None),
         ]:
-            self.script(replies)
+            self.script(replies, [value] * 3)
             self.assertEqual(self.chat(question)[1]["agreeing"], 3, replies)
+
+    def test_a_marker_in_a_longer_reply_counts_only_if_its_author_derives_the_value(self):
+        replies = [f"The year was {year}. For the day, the answer is 20." for year in (1968, 1969, 1970)]
+        self.script(replies)
+        self.assertEqual(self.chat("In which year, and on which day?")[1]["agreeing"], 1)
+        self.script(replies, ["20"] * 3)
+        self.assertEqual(self.chat("On which day?")[1]["agreeing"], 3)
+
+    def test_the_most_common_wording_is_returned_whatever_its_case_and_punctuation(self):
+        self.script(["the dog", "a dog", "A dog."])
+        self.assertEqual(self.chat("Translate: ein Hund")[0]["content"], "a dog")
 
     def test_enums_are_voted_on_first(self):
         schema = {"type": "json_schema", "json_schema": {"name": "review", "schema": VERDICT}}

@@ -35,9 +35,10 @@ struct PanelMemberTests {
 
   @Test(
     arguments: [
-      ("It is Canberra.\nFinal answer: Canberra", "Canberra"),
-      ("It is 4.\r\n\r\n**Final Answer:** 4\r\n", "4"),
-      ("It is 4.\n**Final answer: 4**", "4"), ("Halve 14. Final answer: 7", "7"),
+      ("Final answer: Canberra", "Canberra"), ("**Final Answer:** 4\r\n", "4"),
+      ("**Final answer: 4**", "4"), ("<answer>C</answer>", "C"),
+      ("Halve 14. Final answer: 7", nil), ("Not on production.\nFinal answer: yes", nil),
+      ("The year was 1968. For the day, the answer is 20.", nil),
       ("Final answer: [0,1] U [2,3]", "[0,1] U [2,3]"),
       ("Final answer: __init__", "__init__"), ("Keep none of it.\nFinal answer: None.", nil),
       ("End with </think> here", nil),
@@ -47,7 +48,7 @@ struct PanelMemberTests {
       ("1. The answer is A.\n2. The answer is C.", nil), ("I hope the answer is helpful.", nil),
       ("<|endoftext|> is a token.", nil), ("re.sub('.*</think>', '', s)", nil),
     ] as [(String, String?)])
-  func `the value is extracted from the last line, and neither prompt nor reply changes`(
+  func `a marker gives the value only if it stands alone, and neither prompt nor reply changes`(
     reply: String, value: String?
   ) throws {
     let (sent, calls) = try draft((200, chat(reply)))
@@ -94,9 +95,8 @@ struct PanelMemberTests {
 
   @Test(arguments: [
     "So.\nThe final answer is $\\boxed{42}$.", "So.\n### Final Answer\n42",
-    "So.\nThe final answer is **42**.",
-    "**Final Answer**\n\\[\n\\boxed{42}\n\\]", "So.\nFinal answer: 42\n\nHope this helps!",
-  ]) func `other endings yield the value and stay in the content`(reply: String) throws {
+    "So.\nThe final answer is **42**.", "**Final Answer**\n\\[\n\\boxed{42}\n\\]",
+  ]) func `other markers yield the value and stay in the content`(reply: String) throws {
     let sent = try #require(try draft((200, chat(reply))).sent.first)
     #expect(sent["content"]?.string == reply && sent["value"] == "42", "\(sent.compactText)")
   }

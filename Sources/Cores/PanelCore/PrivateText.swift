@@ -71,9 +71,21 @@ extension PrivateText {
     // The label of an item may be free text, which is no part of an action.
     let fields = Self.closedFields(of: draft).filter { $0.utf8.first != UInt8(ascii: "[") }
     keys.action = value(of: Self.tools(of: draft) + fields.joined())
-    keys.wording = value(
-      of: (draft["toolCalls"]?.normalized ?? draft["content"])?.compactText ?? "")
+    let calls = draft["toolCalls"]?.normalized.compactText
+    keys.wording = value(of: calls ?? Self.wording(of: draft["content"]?.string ?? ""))
     return keys
+  }
+
+  /// Returns a text in lower case, without punctuation and white space. Execution compares only its
+  /// hash, so Unicode versions need not agree.
+  private static func wording(of text: String) -> String {
+    let ignored: Set<Unicode.GeneralCategory> = [
+      .connectorPunctuation, .dashPunctuation, .openPunctuation, .closePunctuation,
+      .initialPunctuation, .finalPunctuation, .otherPunctuation, .spaceSeparator, .lineSeparator,
+      .paragraphSeparator, .control,
+    ]
+    let kept = text.unicodeScalars.filter { !ignored.contains($0.properties.generalCategory) }
+    return String(kept).lowercased()
   }
 
   /// Whether a prompt of a signed swarm lets drafts carry `fieldBytes`.

@@ -6,6 +6,22 @@ extension ReplyText {
   /// The characters at the end of a reply that are searched.
   private static let tailLength = 400
 
+  /// The words of the markers that `finalAnswer` knows.
+  private static let markerWords: Set<Substring> = [
+    "so", "thus", "hence", "therefore", "the", "final", "answer", "is", "boxed",
+  ]
+
+  /// Returns the answer of a reply that has only a marker beside it. To pick it out of a longer
+  /// reply would be a guess: `The year was 1968. For the day, the answer is 20.`
+  package static func soleAnswer(in reply: String) -> String? {
+    guard let answer = finalAnswer(in: reply), let range = reply.ranges(of: answer).last else {
+      return nil
+    }
+    let rest = reply[..<range.lowerBound] + " " + reply[range.upperBound...]
+    let words = rest.lowercased().split { !$0.isLetter && !$0.isNumber }
+    return words.allSatisfy(markerWords.contains) ? answer : nil
+  }
+
   /// Returns the short answer that a reply ends with. A last line does not stand for code above it.
   package static func finalAnswer(in reply: String) -> String? {
     guard !reply.contains("```") else { return nil }

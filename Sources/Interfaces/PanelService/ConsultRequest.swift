@@ -35,7 +35,7 @@ package struct ConsultRequest: Request {
         "choices", .lines(each: OperationLimits.choice, count: OperationLimits.choiceCount),
         \.choices, "The allowed answers."),
       Field(
-        "type", .choice(AnswerFormat.Kind.allCases.map(\.name)), \.type,
+        "type", .choice(AnswerFormat.Kind.scalars.map(\.name)), \.type,
         "The answer type. Omit it and choices for an ordinary chat reply."),
     ] + Field.all(RequestedProcedure.fields, in: \.procedure) + [
       Field(
@@ -62,14 +62,12 @@ package struct ConsultRequest: Request {
     return try PanelPrompt(chat: chatJSON, choices: choices, type: type)
   }
 
-  /// Returns the options, unless neither the panel nor the request needs any.
-  func options(for panel: PanelDefinition, areRequired: Bool) -> ConsultationOptions? {
+  /// Returns the panel's options with the request's changes.
+  func options(for panel: PanelDefinition) -> ConsultationOptions {
     let requested = procedure.applied(to: panel.procedure)
     var options = procedure.applied(to: panel.options(under: requested))
     options.asksEveryone = asksEveryone
-    let isAdaptive = requested.rule == .adaptive
-    return areRequired || isAdaptive || panel.policy != nil || !optionParameters.isEmpty
-      ? options : nil
+    return options
   }
 
   /// Returns what identifies the request, besides its prompt.

@@ -57,8 +57,7 @@ extension PanelHandler {
     request.procedure = input.procedure.applied(to: panel.procedure)
     request.fingerprint = prompt.kind.marking(
       keyedHash("request", input.parameters(for: panel).compact + prompt.json.compact))
-    // Only a request with options is voted on by action first.
-    let hasActions = !prompt.callableTools.isEmpty || prompt.wantsJSON
+    request.options = input.options(for: panel)
     let isSample = input.join == "never" && context.options.idempotencyKey == nil
     func complete(_ id: ConsultationID) -> PrivateText {
       // The salt of an independent sample tells it from a concurrent one with the same id.
@@ -66,7 +65,6 @@ extension PanelHandler {
         bytes, salt: isSample ? Entropy.identifier() : keyedHash("prompt", id.bytes))
       request.id = id
       request.prompt = text.reference
-      request.options = input.options(for: panel, areRequired: text.reference.isLarge || hasActions)
       if backend.authority != nil {
         request.id = SwarmOperation.panel(.consult(request)).subjectID()
       }

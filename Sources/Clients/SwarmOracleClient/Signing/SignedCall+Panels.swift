@@ -5,8 +5,8 @@ internal import Primitives
 internal import Records
 internal import Wire
 
-/// The statements about panels and consultations. As on a node, they omit a policy or options that
-/// they do not need.
+/// The statements about panels and consultations. As on a node, a definition omits a policy that it
+/// does not need.
 extension SignedCall {
   func define(_ name: String) throws -> JSONValue {
     let current = try failingOver { try self.panel(name) }
@@ -126,13 +126,7 @@ extension SignedCall {
     request.procedure = try procedure(panel.procedure)
     var defaults = panel.policy ?? PanelPolicy()
     defaults.options = panel.options(under: request.procedure)
-    let options = try policy(defaults).options
-    let hasSettings =
-      panel.policy != nil || options != ConsultationOptions() || request.procedure.rule == .adaptive
-    let tools = prompt.json["tools"]?.array ?? []
-    if hasSettings || prompt.reference.isLarge || !tools.isEmpty || kind == .structured {
-      request.options = options
-    }
+    request.options = try policy(defaults).options
     request.fingerprint = kind.marking(KeyedHash(truncating: prompt.reference.digest))
     request.id = SwarmOperation.panel(.consult(request)).subjectID()
     let statement = Statement(

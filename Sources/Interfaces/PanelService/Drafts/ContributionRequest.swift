@@ -113,7 +113,7 @@ struct ContributionRequest: Request {
       )
     }
     let isChat = prompt.votesOnClosedFields && prompt.form == nil
-    let stated = value ?? (isChat ? ReplyText.finalAnswer(in: text) : nil)
+    let stated = value ?? (isChat ? ReplyText.soleAnswer(in: text) : nil)
     let (kind, draft) = try Self.draft(text, value: stated, hasContent: content != nil, for: prompt)
     guard let key = PanelPrompt.storedKey(of: draft).flatMap(prompt.key(ofImitation:)) else {
       return (kind, draft)

@@ -47,8 +47,9 @@ struct VerifiedConsultation {
       guard let prompt, let text = texts[draft.text] else { continue }
       var expected = draft
       if draft.fieldBytes != nil { expected.fieldBytes = prompt.fieldBytes(of: text) }
+      let hasItsKeys = [prompt.keys(of: text), prompt.exactKeys(of: text)].contains(draft.keys)
       guard (text["comparedAs"] ?? text["content"])?.string.map(prompt.value) == draft.value,
-        recount.request.options == nil || draft.keys == prompt.keys(of: text),
+        recount.request.options == nil || hasItsKeys,
         draft == recount.recorded(expected)
       else {
         throw .receipt("the draft of \(draft.member) was counted as another answer")

@@ -95,7 +95,7 @@ package final class StubModel: Sendable {
     case _ where text.contains("otherReplies"):
       return (Call(model: model, phase: "synthesizing"), synthesis)
     default:
-      return (Call(model: model, phase: "drafting"), "It is \(answer).\nFinal answer: \(answer)")
+      return (Call(model: model, phase: "drafting"), "Final answer: \(answer)")
     }
   }
 }

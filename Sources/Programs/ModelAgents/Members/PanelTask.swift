@@ -122,7 +122,8 @@ struct PanelTask {
 
   private func draft(_ reply: ChatCompletion) throws(ModelFault) -> JSONValue {
     if let typedQuestion {
-      let answer = try ReplyReader(typedQuestion).read(reply.text, isTruncated: reply.isTruncated)
+      let answer = try ReplyReader(typedQuestion, isDraft: true).read(
+        reply.text, isTruncated: reply.isTruncated)
       return .present(["value": .string(answer.displayText), "reasoning": .text(answer.reasoning)])
     }
     let text: String
@@ -137,7 +138,7 @@ struct PanelTask {
     }
     guard !text.allSatisfy(\.isWhitespace) else { throw .unreadable("the reply is empty") }
     guard wantsJSON else {
-      return .present(["content": .string(text), "value": .text(ReplyText.finalAnswer(in: text))])
+      return .present(["content": .string(text), "value": .text(ReplyText.soleAnswer(in: text))])
     }
     return [
       "content": .string(

@@ -27,7 +27,10 @@ package struct ValueDerivation {
 
   /// Returns `nil` for a reply that is a value itself, or is code or data.
   package init?(reply: String, question: String) {
-    guard !Self.isValue(reply), !Self.isCode(reply) else { return nil }
+    // The steps of a calculation can look like code.
+    let endsWithAnswer = ReplyText.finalAnswer(in: reply) != nil
+    let isProse = !Self.isValue(reply) && !Self.isCode(reply)
+    guard endsWithAnswer || isProse else { return nil }
     self.reply = reply
     self.question = question
   }
