@@ -55,21 +55,23 @@ struct FieldCount {
   }
 
   /// Returns the leading value of a field; `nil` if that is to omit it. A field `isReached` if the
-  /// objects around it are decided, so that the result needs it whatever else happens.
+  /// objects around it are mandatory or decided, so that any result needs it.
   mutating func lead(of field: AnswerSchema.Field, isReached: Bool) -> JSONValue? {
     let lead = count(field.contest, isReached: isReached)
+    let isMandatory = field.isRequired && !field.isNullable
+    let reachesParts = isReached && (isMandatory || lead.isMet)
     switch (lead.option, field.shape) {
     case (.listed(let index), .choice(let options)):
       return report(options.list[index], at: field.path, lead)
     case (.present, .set(let members, let minimum, let maximum)):
-      return set(field, members, sizes: (minimum, maximum), lead, isReached && lead.isMet)
+      return set(field, members, sizes: (minimum, maximum), lead, reachesParts)
     case (.present, .number(let isDiscrete)):
       return estimate(field, isDiscrete: isDiscrete, lead)
     case (.present, .object(let fields)):
       if field.hasFreeText, !lead.includesRepresentative { hasFreeText = false }
       var members: [JSONMember] = []
       for field in fields where !field.isFree {
-        guard let value = self.lead(of: field, isReached: isReached && lead.isMet) else { continue }
+        guard let value = self.lead(of: field, isReached: reachesParts) else { continue }
         members.append(JSONMember(key: field.name, value: value))
       }
       return .object(members)
