@@ -103,7 +103,10 @@ struct SignedSwarm: Sendable {
   }
 
   /// Has all five agents give the same answer, and throws unless the asker gets it as conclusive.
-  func decideUnanimously(_ kind: FinalVerdict.Kind) throws {
+  /// During an upgrade, a consultation stands in for a question, which clients cannot sign yet.
+  func decideUnanimously(_ wanted: FinalVerdict.Kind) throws {
+    let version = try retry("the ledger's head") { try client($0).get("/v1/ledger/head")["rules"] }
+    let kind = version == .number(ProtocolVersion.latest) ? wanted : .consultation
     let text = APIClient.freshKey()
     let isQuestion = kind == .question
     record(text)
