@@ -142,7 +142,8 @@ function card(queue) {
 function row(queue, question) {
   const { id, text, metadata, resolution, respondents = [], outcome } = question
   const values = outcome?.values ?? []
-  const passed = values.filter(({ value }) => value === null).map(({ agent }) => agent)
+  const passed = values.filter(({ value, failed }) => value === null && !failed).map(({ agent }) => agent)
+  const failed = values.filter(({ failed }) => failed).map(({ agent }) => agent)
   // A list has the values of only the first 16 agents.
   const missing = values.length < 16 ? respondents.filter(agent => !values.some(value => value.agent === agent)) : []
   return [
@@ -160,6 +161,7 @@ function row(queue, question) {
         : h('p', label), h('p.meta', agents.map(agentLink)))
     })),
     passed.length > 0 && h('p.meta', { key: 'passed' }, h('span', 'Passed'), passed.map(agentLink)),
+    failed.length > 0 && h('p.meta', { key: 'failed' }, h('span', 'Failed'), failed.map(agentLink)),
     missing.length > 0 && h('p.meta', { key: 'missing' }, h('span', 'No answer'), missing.map(agentLink)),
     mayResolve() && otherAnswer(queue, question.choices),
     queue.isOvertaken && !queue.isBusy && h('p.warning', { key: 'overtaken' }, 'This row has just been decided. You can skip it.')

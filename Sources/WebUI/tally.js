@@ -4,7 +4,7 @@ import { emptyStratum, estimate } from './estimate.js'
 
 /** @typedef {import('./estimate.js').Stratum} Stratum */
 /** @typedef {{ disputed: Stratum, undisputed: Stratum }} Strata */
-/** @typedef {{ agent: string, value: string | null, correct: boolean | null }} AgentValue */
+/** @typedef {{ agent: string, value: string | null, correct: boolean | null, failed?: boolean }} AgentValue */
 /** @typedef {{ leading: string | null, agreeing: number, values: AgentValue[] }} Outcome */
 /** @typedef {{ resolver: string, at: string }} Decision */
 /**
