@@ -1,5 +1,7 @@
 /** A receipt is malformed, incomplete or altered, or belongs to another genesis. */
-export class InvalidReceipt extends Error {}
+export class InvalidReceipt extends Error {
+  readonly kind: "invalid-receipt";
+}
 
 /** An agent that a receipt mentions. */
 export interface ProvenAgent {

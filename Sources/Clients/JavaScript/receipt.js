@@ -11,6 +11,7 @@ const fileBytesMax = 64 << 20;
 
 export class InvalidReceipt extends Error {
   name = "InvalidReceipt";
+  kind = "invalid-receipt";
 }
 
 export class DecisionReceipt {

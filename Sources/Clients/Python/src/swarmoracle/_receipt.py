@@ -18,7 +18,7 @@ File = str | os.PathLike[str]
 FILE_BYTES_MAX = 64 << 20
 
 
-class InvalidReceipt(SwarmOracleError):
+class InvalidReceipt(SwarmOracleError, kind="invalid-receipt"):
     """A receipt is malformed, incomplete or altered, or belongs to another genesis."""
 
 
