@@ -1,4 +1,5 @@
 internal import HandlerKit
+internal import ServiceKit
 internal import SwarmBackend
 
 extension LedgerHandler {
