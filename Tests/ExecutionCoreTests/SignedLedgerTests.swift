@@ -207,8 +207,8 @@ struct SignedLedgerTests {
     let counts = [LiveTables.tombstoneSchema, PanelTables.tombstone, Ledger.spellingSchema].map {
       swarm.history.rows(of: $0).count
     }
-    #expect(counts == [5, 3, 0])
-    #expect(swarm.verdicts.count == 8)
+    #expect(counts == [6, 3, 0])
+    #expect(swarm.verdicts.count == 9)
     #expect(Set(tour.accepted.flatMap { SignedSwarm($0.before).verdicts }) == Set(swarm.verdicts))
     #expect(try swarm.history.reopened().root == swarm.history.ledger.root)
   }
