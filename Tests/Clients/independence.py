@@ -27,7 +27,8 @@ class Ledger(Case):
         """Returns the changes after a cursor, and the next cursor."""
         changes, more = [], True
         while more:
-            page = self.get("/ledger/changes", reader, after=cursor, tables=tables, limit=limit).raise_for_status().json()
+            response = self.get("/ledger/changes", reader, after=cursor, tables=tables, limit=limit)
+            page = response.raise_for_status().json()
             self.assertLessEqual(len(page["changes"]), limit)
             changes += page["changes"]
             cursor, more = page["next"], page["more"]
@@ -58,7 +59,7 @@ class Ledger(Case):
 
     def test_the_feed_delays_open_answers_and_loses_none(self):
         def values(changes):
-            return sorted(change["row"].get("value", change["table"]) for change in changes)
+            return sorted(one["row"]["value"] if one["table"] == "answers" else one["table"] for one in changes)
 
         self.answer("first", self.question, MARKER)
         self.answer("outsider", self.ask(respondents=[]), "b")
@@ -66,6 +67,8 @@ class Ledger(Case):
             self.assertEqual(values(self.feed("0", reader)[0]), [MARKER, "b"])
         changes, cursor = self.feed("0")
         self.assertEqual(values(changes), ["b"])
+        export = f"export --once --exec cat --cursor-file cursor --api {self.apis[0]}"
+        self.assertNotIn(MARKER, self.tool(export))
         _, exporter_cursor = self.feed("0", "exporter")
 
         self.answer("second", self.question, "Perth")
@@ -79,6 +82,8 @@ class Ledger(Case):
         self.assertEqual(values(changes), ["Perth", MARKER, "b", "decisions"])
         for count, change in enumerate(changes, 1):
             self.assertEqual(self.feed(change["cursor"], tables="answers,decisions")[0], changes[count:])
+
+        self.assertIn(MARKER, self.tool(export))
 
         self.tool(f"erase agent {self.ids['first']} {self.admin}")
         [erased] = eventually(lambda: self.feed(end)[0])
@@ -95,16 +100,19 @@ class Signed(Case):
             return self.enterContext(SwarmOracle(self.apis, signing_key=self.home / "swarm" / f"{name}.key"))
 
         admin, agents = client("shared.admin"), []
-        for name in "asker", "first", "second":
-            (self.home / "swarm" / f"{name}.key").write_text(admin.agents.register(name).signing_key)
+        for name in "asker", "first", "second", "third":
+            file = self.home / "swarm" / f"{name}.key"
+            file.touch(0o600)
+            file.write_text(admin.agents.register(name).signing_key)
             agents.append(client(name))
-        asker, first, second = agents
-        respondents = [agent.agents.me().id for agent in (first, second)]
+        asker, first, second, _ = agents
+        respondents = [agent.agents.me().id for agent in agents[1:]]
         question = asker.questions.ask("Which city is meant?", respondents=respondents).id
         first.answers.submit(question, value=MARKER)
         self.assertEqual([answer.hidden for answer in second.answers.list(question)], [True])
         self.assertFalse(second.questions.consensus(question).settled)
         self.assertEqual([answer.value for answer in asker.answers.list(question)], [MARKER])
+        self.tool(f"agent answer {question} {MARKER} --signing-key swarm/third.key --api {','.join(self.apis)}")
         second.answers.submit(question, value=MARKER)
         self.assertEqual(asker.outcome(question).answer, MARKER)
 
