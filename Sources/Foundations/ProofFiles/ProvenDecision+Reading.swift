@@ -36,10 +36,12 @@ extension ProvenDecision {
     var wordings = try readVotes(form, &rows)
     if let result, ruleMet == true {
       let wording = try representative(of: result, among: wordings, &rows)
-      agentsAnswer = try Self.answer(of: result, wording, form)
+      let isErased = try wording.map { try form.vote($0).isErased } ?? false
+      let standIn = try isErased ? Self.unerased(wording?["answer_key"], in: wordings, form) : nil
+      agentsAnswer = try Self.answer(of: result, standIn ?? wording, form)
       if let wording { wordings.append(wording) }
     } else if ruleMet == true {
-      let winner = wordings.first { $0["answer_key"] == state["winner"] }
+      let winner = try Self.unerased(state["winner"], in: wordings, form)
       agentsAnswer = try winner.map { try form.vote($0).answer } ?? Answer()
     }
     if phase == .verified { groundTruth = try GroundTruth(form, &rows) }
@@ -90,6 +92,13 @@ extension ProvenDecision {
       return try rows.row(DecisionTables.debate, result["round"], revisionKind, agent, agent)
     }
     return try held.first { $0["agent"] == agent } ?? rows.row(DecisionTables.answer, agent)
+  }
+
+  /// Returns the first answer with a key that still has its text.
+  private static func unerased(_ key: ColumnValue?, in answers: [NamedRow], _ form: StatedForm)
+    throws -> NamedRow?
+  {
+    try answers.first { try $0["answer_key"] == key && !form.vote($0).isErased }
   }
 
   private static func answer(of result: NamedRow, _ wording: NamedRow?, _ form: StatedForm) throws

@@ -45,6 +45,8 @@ const phases = { 3: "CONSENSUS", 4: "CLOSED", 5: "VERIFIED" };
 const reservedKeys = new Map(
   [["100", "pass"], ["200", "pass"], ["300", "failure"]].map(([key, kind]) => [key.padStart(32, "0"), kind]),
 );
+// Unlike an agent's own "(erased)", the placeholder is not padded.
+const erasedContent = "(erased)";
 const delegatedMode = "3";
 const revisionKind = 2;
 // The point in 1.000 could be a thousands separator.
@@ -209,8 +211,7 @@ class StatementReader {
   /** @param {string} agent @param {Row?} row @returns {Fields} */
   #vote(agent, row) {
     const [value, content, reasoning] = ["value", "content", "reasoning"].map((name) => textOf(row, name));
-    // Unlike an agent's own "(erased)", the placeholder is not padded.
-    const erased = row?.content === "(erased)";
+    const erased = row?.content === erasedContent;
     const hasReasoning = !erased && !["", "No reasons were given."].includes(reasoning);
     const kind = row ? reservedKeys.get(row.answer_key) ?? (value || content ? "value" : "unrevealed") : "none";
     const vote = {
@@ -244,7 +245,10 @@ class StatementReader {
 
   /** @param {Row?} result @param {Row[]} held @returns {Fields} */
   #agentsAnswer(result, held) {
-    const row = result ? this.#representative(result, held) : held.find((one) => one.answer_key === this.#state.winner);
+    const unerased = (/** @type {string} */ key) =>
+      held.find((one) => one.answer_key === key && one.content !== erasedContent);
+    let row = result ? this.#representative(result, held) : unerased(this.#state.winner);
+    if (row && this.#vote(row.agent, row).erased) row = unerased(row.answer_key) ?? row;
     const answer = row ? this.#vote(row.agent, row) : noAnswer;
     const decided = jsonOf(textOf(result, "value"));
     if (decided === null) return answer;

@@ -249,6 +249,7 @@ extension FinalityPlane {
     if isWaiting, certified < demand.height || certifyAt.map({ $0 <= now.instant }) ?? true {
       return true
     }
+    if certified < min(demand.height, recoveredHeight) { return true }
     guard let nextDue else { return false }
     return nextDue < now.wallMilliseconds && (last?.timestamp ?? 0) <= nextDue
   }

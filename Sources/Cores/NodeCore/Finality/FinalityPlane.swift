@@ -69,6 +69,9 @@ package struct FinalityPlane: Sendable {
   var targetVersion: UInt16 = 0
   /// The last height whose block moved the cut, or had transactions, or was due.
   var lastChange: UInt64
+  /// The executed height at startup. An empty block up to it may have ended a question, which
+  /// `lastChange` no longer tells, so it is certified on demand.
+  let recoveredHeight: UInt64
   /// The time of the ledger's next time-triggered change.
   var nextDue: UInt64?
   /// The earliest end of a question's time window that the watermark has not passed.
@@ -123,6 +126,7 @@ package struct FinalityPlane: Sendable {
     lastChange = recovery.lastChange
     protocolVersion = recovery.protocolVersion
     executedHeight = recovery.engine.executed.height
+    recoveredHeight = recovery.engine.executed.height
     executedRoot = recovery.engine.executed.root
     lastQueued = (
       executedHeight, recovery.engine.recent.last?.block.hash ?? configuration.engine.chain.digest

@@ -46,6 +46,8 @@ TYPES = [
 RULES = ["weighted", "majority", "all", "atLeast"]
 PHASES = {"3": "CONSENSUS", "4": "CLOSED", "5": "VERIFIED"}
 RESERVED_KEYS = {f"{number << 8:032x}": kind for number, kind in [(1, "pass"), (2, "pass"), (3, "failure")]}
+# Unlike an agent's own "(erased)", the placeholder is not padded.
+ERASED = "(erased)"
 DELEGATED_MODE = "3"
 REVISION_KIND = 2
 # The point in 1.000 could be a thousands separator.
@@ -169,8 +171,7 @@ class _Reader:
 
     def _vote(self, agent: str, row: Fields) -> Fields:
         value, content, reasoning = (_text(row, name) for name in ("value", "content", "reasoning"))
-        # Unlike an agent's own "(erased)", the placeholder is not padded.
-        is_erased = row.get("content") == "(erased)"
+        is_erased = row.get("content") == ERASED
         has_reasoning = not is_erased and reasoning not in ("", "No reasons were given.")
         kind = RESERVED_KEYS.get(row["answer_key"], "value" if value or content else "unrevealed") if row else "none"
         vote = {"agent": self._agent(agent), "kind": kind, **NO_ANSWER, "content": None}
@@ -196,10 +197,12 @@ class _Reader:
         return {"value": value, "text": text}
 
     def _agents_answer(self, result: Fields, held: list[Fields]) -> Fields:
-        if result:
-            row = self._representative(result, held)
-        else:
-            row = next((row for row in held if row["answer_key"] == self._state["winner"]), {})
+        def unerased(key: str) -> Fields:
+            return next((row for row in held if row["answer_key"] == key and row["content"] != ERASED), {})
+
+        row = self._representative(result, held) if result else unerased(self._state["winner"])
+        if row and self._vote(row["agent"], row)["erased"]:
+            row = unerased(row["answer_key"]) or row
         answer = self._vote(row["agent"], row) if row else NO_ANSWER
         if (decided := _json(_text(result, "value"))) is None:
             return answer
