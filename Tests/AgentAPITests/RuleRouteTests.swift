@@ -7,7 +7,7 @@ import Records
 import Testing
 
 /// A node with a running ledger, an asker that also resolves, and three jurors.
-private struct Courtroom {
+struct Courtroom {
   let http: TestClient
   let asker: TestClient.Agent
   let jurors: [TestClient.Agent]
@@ -105,7 +105,7 @@ struct RuleRouteTests {
     court.finalize()
     let slow = court.jurors[2]
     func owed() -> [Int?] {
-      let open = "/v1/questions?phase=OPEN&unansweredBy=\(slow.id)"
+      let open = "/v1/questions?phase=OPEN&unansweredBy=me"
       return [
         court.http.get("/v1/agents/me/work", token: slow.token).json["work"]?.array?.count,
         court.http.get(open, token: slow.token).json["questions"]?.array?.count,

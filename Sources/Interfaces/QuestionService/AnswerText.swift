@@ -158,16 +158,15 @@ extension AnswerPosting {
     let text = reasoning.trimmed
     return text.isEmpty || text == AnswerText.noReasoning ? nil : text
   }
-
-  /// The answer as its agent worded it; `nil` for a pass or a failure.
-  package var ownWords: String? {
-    guard !isPassOrFailure else { return nil }
-    let text = AnswerText(stored: self)
-    return text.content == "The answer is \(text.value)." ? text.value : text.content
-  }
 }
 
 extension AnswerRow {
+  /// The answer as its agent worded it; `nil` for a pass or a failure.
+  var ownWords: String? {
+    guard !key.isPassOrFailure else { return nil }
+    return text.content == "The answer is \(text.value)." ? text.value : text.content
+  }
+
   /// The answer's text; empty until it is revealed.
   package var text: AnswerText { AnswerText(stored: posting) }
 }

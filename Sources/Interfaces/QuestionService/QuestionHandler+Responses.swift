@@ -75,7 +75,7 @@ private struct AgentResponse: DescribedObject, Listed {
       $0.progress.question.choices.isEmpty ? nil : $0.statedValue
     },
     Property(optional: "text", note: "The agent's own words for a value or an abstention.") {
-      ($0.posting(if: .value) ?? $0.posting(if: .pass))?.ownWords
+      $0.kind == .none ? nil : $0.answer?.row.ownWords
     },
     Property(optional: "reasoning", note: "The reasoning behind a value.") {
       $0.posting(if: .value)?.statedReasoning
