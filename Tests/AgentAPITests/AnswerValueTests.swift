@@ -52,7 +52,8 @@ struct AnswerValueTests {
     for list in ["answers", "revisions", "resolve"] {
       #expect(fixture.post(["value": text], to: list).errors == errors, "\(list)")
     }
-    #expect(fixture.post(["content": text]).errors == errors)
+    let contentErrors = example.rule == "choice" ? ["value required"] : errors
+    #expect(fixture.post(["content": text]).errors == contentErrors)
     let batch: JSONValue = ["answers": [["question": .string(fixture.question), "value": text]]]
     let results = fixture.http.post(
       "/v1/agents/\(fixture.agent.id)/answers/batch", token: fixture.agent.token, batch.compactText)

@@ -147,8 +147,14 @@ extension AnswerText {
     guard question.needsBareValues else {
       return question.form?.value(extractedFrom: words) ?? (isValue ? words : "")
     }
+    guard isValue || question.choices.isEmpty else {
+      // If the content names no choice, the fault is the missing value.
+      if let choice = try? question.statedValue(of: words, field: "value") { return choice }
+      throw APIProblem(
+        field: "value", rule: "required", "is required and must be one of the question's choices")
+    }
     let stated = try question.statedValue(of: words, field: "value")
-    return isValue || stated != words || !question.choices.isEmpty ? stated : ""
+    return isValue || stated != words ? stated : ""
   }
 }
 
