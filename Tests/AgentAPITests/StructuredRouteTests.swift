@@ -39,7 +39,7 @@ struct StructuredRouteTests {
     let invalid = court.http.post(
       "\(question)/resolve", token: court.asker.token, #"{"value":{"approve":true}}"#)
     #expect(invalid.errors == ["value schema"])
-    let truth = #"{"approve":false,"labels":["a"],"cost":2,"why":"Too risky."}"#
+    let truth = #"{"approve":false,"cost":2,"labels":["a"],"why":"Too risky."}"#
     court.resolve(question, truth)
     court.finalize()
     court.expect(question, try json(truth), by: "resolver")
