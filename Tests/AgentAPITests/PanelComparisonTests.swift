@@ -33,21 +33,22 @@ struct PanelComparisonTests {
       ("README.md", "readme.md"), ("%Y-%m", "%y-%M"),
       (#"{"reason":"late"}"#, #"{"reason":"early"}"#), (#"{"a":"X"}"#, #"{"a":"x"}"#),
     ]
+    let sameWording = [("Yes.", "yes"), ("60 km/h.", "60 km/h"), ("NaCl.", "NaCl"), ("(B)", "B")]
     let equal = [
-      ("Yes.", "yes"), ("60 km/h.", "60 km/h"), ("NaCl.", "NaCl"), ("(B)", "B"),
       ("```sh\nls -l\n```", "`ls -l`\n"), ("the Beatles", "Beatles"),
       (
         #"{"reasoning":"So.","answer":4}"#,
         "```json\n{\"answer\": 4.0, \"reasoning\": \"Hm.\"}\n```"
       ),
     ]
-    for (pairs, agreeing) in [(different, 2), (equal, 3)] {
+    for (pairs, agreeing) in [(different, 2), (equal, 3), (sameWording, 3)] {
       for (first, second) in pairs {
         let path = panel.ask(["text": "?", "askEveryone": .bool(true)])
         panel.replyAll(path, .string(first), .string(second), .string(second))
         let view = panel.fixture.must(.get, path)
+        let returned = sameWording.contains { $0 == (first, second) } ? first : second
         #expect(
-          view["agreeing"] == .number(agreeing) && view["answer"]?["content"]?.string == second,
+          view["agreeing"] == .number(agreeing) && view["answer"]?["content"]?.string == returned,
           "\(first)")
       }
     }
