@@ -45,7 +45,7 @@ export function drawQuestion(data) {
     responses && h('section', { key: 'responses' }, h('h3', 'Responses'), responseList(responses)),
     outcome.fields?.length > 0 && h('section', { key: 'fields' }, h('h3', 'Fields'), fieldTable(outcome.fields)),
     h('div.halves',
-      h('div', outcome.groups.length > 0 && !outcome.fields && groups(question, outcome),
+      h('div', isWeighed && outcome.groups.length > 0 && !outcome.fields && groups(outcome),
         isWeighed && reasons(outcome, why)),
       h('div', hasTalk && h('section', h('h3', 'Answers and debate'), talk(data)), part(data)))
   ]
@@ -104,13 +104,13 @@ function result(question, outcome) {
 
 const brief = value => h('bdi.clamp', { title: value }, value)
 
-const groups = ({ votesRequired }, { groups, groupsOmitted }) => h('section', h('h3', 'Ranking'),
+const groups = ({ groups, groupsOmitted }) => h('section', h('h3', 'Ranking'),
   table('Ranking', [
     ['Answer', group => brief(group.value), 'text'],
     ['Share', group => [bar(group.share), percent(group.share)], 'number'],
     ['Agents', group => group.answers, 'number'],
-    !votesRequired && ['Weight', group => group.weight.toFixed(2), 'number']
-  ].filter(Boolean), groups), groupsOmitted > 0 && h('p.note', `${count(groupsOmitted, 'answer')} with less weight not shown.`))
+    ['Weight', group => group.weight.toFixed(2), 'number']
+  ], groups), groupsOmitted > 0 && h('p.note', `${count(groupsOmitted, 'answer')} with less weight not shown.`))
 
 /** Why the outcome is what it is: whose word weighs how much. */
 function reasons({ equalVotes }, { groups, answers: first, lastWords = [], next, decidedHeight }) {

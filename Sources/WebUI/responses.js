@@ -47,10 +47,12 @@ function standing({ kind, hidden }) {
 export const responseList = responses => h('ul.talk.responses', { 'aria-label': 'Responses' }, responses.map(response => {
   const { agent, kind, value, choice, text, reasoning, reason, error } = response
   const words = reasoning ?? reason
+  // A sentence may say more than the value. A single word is only its spelling, and JSON is the value itself.
+  const isSentence = !!text && /\s/.test(text) && text !== (choice ?? value) && (value === null || typeof value !== 'object')
   return h('li', { key: agent, 'data-kind': response.hidden ? 'hidden' : kind },
     h('p.who', agentLink(agent), standing(response)),
     kind === 'value' && (value ?? text) != null && shownValue(choice ?? value ?? text, text),
-    words && markdown(words), error && h('p.verbatim', { dir: 'auto' }, error))
+    isSentence && markdown(text), words && markdown(words), error && h('p.verbatim', { dir: 'auto' }, error))
 }))
 
 /** @param {FieldAgreement[]} fields */
