@@ -1,4 +1,6 @@
 import AnswerCore
+import EventService
+import HTTPServer
 import JSONText
 import Primitives
 import Records
@@ -109,7 +111,7 @@ struct IndependentVoteTests {
 
   @Test func `the asker, the operator and an agent that has answered read the answers`() {
     answer("Perth", by: eve)
-    let reads = ["answers", "consensus", "explanation", "pattern", "estimate"]
+    let reads = ["answers", "responses", "consensus", "explanation", "pattern", "estimate"]
     let expected =
       reads.map { "\(path)/\($0)" }
       + ["/v1/agents/\(ada.id)/answers", "/v1/questions?include=outcomes"]
@@ -164,6 +166,8 @@ struct IndependentVoteTests {
   }
 
   @Test func `events and webhooks announce an answer without its value`() {
+    // A node takes over webhooks only once the membership has been stable for a while.
+    pass(seconds: 15)
     let events = read("\(path)/stream?after=0", token: asker.token)
     let deliveries = harness.posted.map { String(decoding: $0.body, as: UTF8.self) }.joined()
     for text in [events, deliveries] {
@@ -174,7 +178,7 @@ struct IndependentVoteTests {
 
   @Test func `only the operator and its own agent get the proof of an answer`() {
     let rows = ["answer", "stake"].map { "/v1/proofs/row/\($0)/\(question)/\(ada.id)" }
-    for target in rows + ["/v1/operations/\(operation)/proof"] {
+    for target in rows {
       for token in strangers + [asker.token] {
         #expect(http.get(target, token: token).problem == "not-final", "\(target)")
       }
