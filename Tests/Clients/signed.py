@@ -320,6 +320,15 @@ class Rules(Case):
         self.assertEqual(self.decision(question), (True, "resolver"))
         self.assertEqual(self.asker.outcome(question).raw["resolution"]["reason"], "There is one.")
 
+    def test_the_command_line_signs_a_rule_and_proves_the_value(self):
+        respondents = ",".join(agent.agents.me().id for agent in self.agents)
+        words = "decide", QUESTION, "--respondents", respondents, "--rule", "2"
+        decision = self.enterContext(ThreadPoolExecutor(1)).submit(self.command, "asker", *words, status=3)
+        (question,) = eventually(lambda: list(self.asker.questions.list()))
+        for agent in self.agents[:2]:
+            agent.answers.submit(question.id, value="no")
+        self.assertIs(json.loads(decision.result())["value"], False)
+
     def test_a_failure_is_signed_and_is_no_vote(self):
         question = self.ask(type="boolean", rule="all")
         for agent in self.agents[:2]:
