@@ -36,10 +36,12 @@ struct MCPToolTests {
         #expect(!text.contains(word), "\(text)")
       }
       let names = schema["properties"]?.object?.map(\.key) ?? []
+      let arguments = schema["properties"]?.object ?? []
+      #expect(arguments.allSatisfy { ($0.value["type"] ?? $0.value["anyOf"]) != nil }, "\(text)")
       #expect(Set(names).count == names.count && !names.isEmpty)
       #expect(tool["description"]?.string?.count ?? 0 > 60)
     }
-    #expect(sent.response?.body.count ?? 0 < 1_250 * tools.count)
+    #expect(sent.response?.body.count ?? 0 < 1_375 * tools.count)
     let debate = tools[5]["inputSchema"]
     #expect(debate?["required"]?.array == ["question"])
     #expect(debate?["properties"]?["answerOf"] != nil && debate?["properties"]?["value"] != nil)

@@ -252,13 +252,20 @@ struct MCPTool: Sendable {
     return writer.bytes
   }()
 
+  /// Strict mode requires a type for every argument, so one that takes any JSON is listed as text.
+  private static func typed(_ field: FieldRule) -> FieldRule {
+    guard case .json(let bytes, _) = field.kind else { return field }
+    let note = "As JSON text. " + field.note
+    return FieldRule(field.name, .text(bytes), isRequired: field.isRequired, note)
+  }
+
   private func describe(to writer: inout JSONWriter) {
     writer.beginObject()
     writer.writeField("name", name)
     writer.writeField("title", title)
     writer.writeField("description", description)
     writer.key("inputSchema")
-    writer.schema(of: fields, acceptsNull: true, in: .tool)
+    writer.schema(of: fields.map(MCPTool.typed), acceptsNull: true, in: .tool)
     writer.key("annotations")
     writer.beginObject()
     writer.writeField("readOnlyHint", effect == .readOnly)
