@@ -226,8 +226,10 @@ class History(Case):
         self.start(5)
         question = self.ask("yes", "yes", type="boolean", rule="majority")
         self.tool("member role node-5 non-validator")
-        eventually(lambda: self.fetch(question).json().get("proof", {}).get("handovers"))
-        self.assertIs(self.prove(question, "handover").value, True)
+        self.assertIs(self.prove(question).value, True)
+        later = self.ask("no", "no", type="boolean", rule="majority")
+        self.assertIs(self.prove(later, "handover").value, False)
+        self.assertEqual(len(self.fetch(question).json()["proof"]["handovers"]), 1)
 
 
 class Signed(unittest.TestCase):
