@@ -107,7 +107,7 @@ struct DecideCommandTests {
     ("decide Drop?", 64), ("decide Drop? --respondents ada,ada", 64),
     ("decide Drop? --respondents ada,", 64), ("decide Drop? --respondents ada,zoe", 1),
     ("decide Drop? --respondents ada --expect yes", 64),
-    ("decide Drop? --respondents ada --receipt /nonexistent/receipt.json", 1),
+    ("decide Drop? --respondents ada --receipt /nonexistent/receipt.json", 64),
   ])
   func `a mistake is reported before anything is asked`(line: String, status: Int) throws {
     let node = try node(Self.decided("true"))

@@ -45,7 +45,7 @@ enum DecideCommand {
     let seconds = try arguments.integer("timeout", in: 1...31_622_400, default: Jury.timeoutSeconds)
     let fields = try fields(arguments).merging(["deadlineSeconds": .number(seconds)])
     _ = try arguments.required("respondents")
-    if let path = arguments.value("receipt") { try Files.checkWritable(path) }
+    if let path = arguments.value("receipt") { try checkReceiptFile(path) }
     let client = try APIOptions.authorized(arguments)
     let jury = Jury(allowsReview: arguments.has("review"))
     let respondents = try QuestionOptions.respondents(arguments, client)
@@ -75,6 +75,15 @@ enum DecideCommand {
       return undecided
     }
     return isApproval(value, arguments) ? ExitStatus.success : refused
+  }
+
+  /// Fails before anyone is asked if the receipt could not be saved.
+  private static func checkReceiptFile(_ path: String) throws {
+    let directory = Files.parent(of: try Files.absolute(path))
+    guard Files.isDirectory(directory), !Files.isDirectory(path) else {
+      throw UsageError("--receipt is '\(path)': expected a file in a directory that exists")
+    }
+    try Files.checkWritable(directory)
   }
 
   /// Returns the fields of the question that the options give.
