@@ -83,7 +83,7 @@ enum DecideCommand {
     guard Files.isDirectory(directory), !Files.isDirectory(path) else {
       throw UsageError("--receipt is '\(path)': expected a file in a directory that exists")
     }
-    try Files.checkWritable(directory)
+    try Files.checkWritable(Files.exists(path) ? path : directory)
   }
 
   /// Returns the fields of the question that the options give.
