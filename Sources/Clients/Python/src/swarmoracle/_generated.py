@@ -10,10 +10,10 @@ from typing import TYPE_CHECKING, Any, Literal, Required, TypedDict
 
 from ._errors import SwarmOracleError
 from ._model import AsyncCaller, AsyncResource, Caller, Model, Resource, given, named, part
-from ._model import OMITTED, OutcomeModel, ResultModel, condition
+from ._model import OMITTED, AnswerModel, OutcomeModel, ResultModel, condition
 from ._model import Timestamp, TypedEvent, camel_case
 
-ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "confirmation-required", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
+ErrorKind = Literal["", "about:blank", "already-answered", "already-resolved", "already-said", "change-refused", "claim-lost", "closed", "collection-exists", "compacted", "confirmation-required", "cursor-expired", "erased", "forbidden", "hosts-swarms", "idempotency-mismatch", "inconclusive", "invalid", "invalid-receipt", "isolation", "last-voter", "limit-reached", "lock-lost", "lock-taken", "malformed-json", "member-removed", "message-state", "method-not-allowed", "no-debate", "no-decision", "no-finality", "no-hosts", "no-leader", "no-quorum", "not-acceptable", "not-final", "not-found", "not-holder", "not-leader", "not-ready", "not-settled", "other-chain", "outcome-timeout", "outcome-unknown", "overloaded", "panel-busy", "payload-too-large", "question-closed", "question-expired", "read-only", "record-full", "refused-finally", "signature-required", "storage-failed", "swarm-exists", "swarm-full", "swarm-terminating", "token-in-use", "too-many-writes", "unauthenticated", "unknown-swarm", "unreachable", "unsupported-media-type", "verification-failure", "version-conflict", "voters-missing", "wrong-node", "wrong-policy"]
 Policy = Literal["lww", "siblings", "counter", "set", "priority"]
 
 
@@ -252,9 +252,10 @@ class BatchQuestion(TypedDict, total=False):
     minimum_answers: int
     minimumAnswers: int
     choices: Sequence[str | float | bool]
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"]
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"]
     unit: str
     tolerance: float
+    schema: Any
     mode: Literal["hybrid", "bft", "dpor"]
     rounds: int
     reward: float
@@ -264,6 +265,7 @@ class BatchQuestion(TypedDict, total=False):
     limit_newcomers: bool
     limitNewcomers: bool
     respondents: Sequence[str]
+    rule: str | float | bool
     tags: Sequence[str]
     metadata: Any
     key: str
@@ -271,12 +273,13 @@ class BatchQuestion(TypedDict, total=False):
 
 BatchAnswer = TypedDict("BatchAnswer", {
     "question": Required["str"],
-    "value": "str | float | bool",
+    "value": "Any",
     "content": "str",
     "reasoning": "str",
     "confidence": "float",
     "stake": "float",
     "pass": "bool",
+    "failure": "str",
 }, total=False)
 
 
@@ -546,6 +549,34 @@ class LedgerProofRow(Model):
     _shapes = {"key": "LedgerProofRowKey", "values": "LedgerProofRowValues", "ending": "LedgerProofRowEnding"}
 
 
+class LedgerProofRowsKey(Model):
+    integer: str | None
+    text: str | None
+    bytes: str | None
+
+
+class LedgerProofRowsValues(Model):
+    integer: str | None
+    text: str | None
+    bytes: str | None
+
+
+class LedgerProofRowsEnding(Model):
+    kind: Literal["leaf", "empty", "other"]
+    key: str | None
+    value: str | None
+
+
+class LedgerProofRows(Model):
+    table: int
+    key: list[LedgerProofRowsKey | None]
+    values: list[LedgerProofRowsValues | None] | None
+    siblings: list[str]
+    ending: LedgerProofRowsEnding
+
+    _shapes = {"key": "LedgerProofRowsKey", "values": "LedgerProofRowsValues", "ending": "LedgerProofRowsEnding"}
+
+
 class LedgerProof(Model):
     format: Literal["swarmoracle.proof/1", "swarmoracle.proof/2"]
     chain: str
@@ -557,8 +588,9 @@ class LedgerProof(Model):
     certificate: Certificate | None
     operation: LedgerProofOperation | None
     row: LedgerProofRow | None
+    rows: list[LedgerProofRows] | None
 
-    _shapes = {"handovers": "Handover", "certificate": "Certificate", "operation": "LedgerProofOperation", "row": "LedgerProofRow"}
+    _shapes = {"handovers": "Handover", "certificate": "Certificate", "operation": "LedgerProofOperation", "row": "LedgerProofRow", "rows": "LedgerProofRows"}
 
 
 class Handover(Model):
@@ -842,7 +874,7 @@ class SessionKey(Model):
 class QuestionPosted(Model):
     id: str
     deadline: str
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"] | None
     unit: str | None
     tolerance: float | None
     """Numbers that round to the same multiple of this are equal."""
@@ -863,6 +895,12 @@ class QuestionPosted(Model):
     """The agents that the asker has chosen to answer."""
     tags: list[str] | None
     metadata: Any
+    rule: Literal["weighted", "majority", "all", "atLeast"] | None
+    """The condition for a decision."""
+    votes_required: int | None
+    """The number of respondents who must agree, unless the rule is weighted."""
+    schema: Any
+    """The JSON Schema of a structured question's answers."""
     replayed: bool
     """Whether this is a retry of an earlier write."""
     operations: list[str]
@@ -935,7 +973,7 @@ class Question(Model):
     """The number of answers that count toward the outcome."""
     resolution: Resolution | None
     """The ground truth; null until it is declared."""
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"] | None
     unit: str | None
     tolerance: float | None
     """Numbers that round to the same multiple of this are equal."""
@@ -956,6 +994,12 @@ class Question(Model):
     """The agents that the asker has chosen to answer."""
     tags: list[str] | None
     metadata: Any
+    rule: Literal["weighted", "majority", "all", "atLeast"] | None
+    """The condition for a decision."""
+    votes_required: int | None
+    """The number of respondents who must agree, unless the rule is weighted."""
+    schema: Any
+    """The JSON Schema of a structured question's answers."""
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
     outcome: ListedOutcome | None
@@ -969,6 +1013,8 @@ class Resolution(Model):
     resolver: str
     """The agent that declared the ground truth."""
     at: str
+    reason: str | None
+    """The reason that was given for this value."""
     aliases: list[str] | None
     """Other answers that also count as correct."""
     corrections: list[Correction] | None
@@ -984,15 +1030,21 @@ class Correction(Model):
     at: str
 
 
-class ListedOutcome(Model):
+class ListedOutcome(AnswerModel):
     answer: str | None
     """The answer to use, once the question is settled: the ground truth, else the consensus."""
+    value: Any
+    """The value to act on, in the question's type: the final ground truth, else the agents' decision. Null while there is neither."""
+    decided_by: Literal["agents", "resolver"] | None
+    """agents if the rule was met and no ground truth differs, else resolver; null with value."""
+    hidden: bool | None
+    """True while the caller may not read the answers. The outcome then has only their number."""
     leading: str | None
     """The answer that leads or led, even without consensus."""
     agreeing: int
     """The first answers that match the leading one without a guess."""
     values: list[AgentValue]
-    """The first answers that count, and the passes, by agent ID."""
+    """The first answers that count, the passes and the failures."""
 
     _shapes = {"values": "AgentValue"}
 
@@ -1000,7 +1052,9 @@ class ListedOutcome(Model):
 class AgentValue(Model):
     agent: str
     value: str | None
-    """Null for a pass."""
+    """Null for a pass or a failure."""
+    failed: bool | None
+    """True if the agent failed."""
     correct: bool | None
     """Whether it matches the ground truth; null while unknown."""
 
@@ -1028,7 +1082,7 @@ class FinalQuestion(Model):
     settled: bool
     """Whether the outcome can no longer change."""
     as_of: FinalQuestionAsOf
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"] | None
     unit: str | None
     tolerance: float | None
     """Numbers that round to the same multiple of this are equal."""
@@ -1049,6 +1103,12 @@ class FinalQuestion(Model):
     """The agents that the asker has chosen to answer."""
     tags: list[str] | None
     metadata: Any
+    rule: Literal["weighted", "majority", "all", "atLeast"] | None
+    """The condition for a decision."""
+    votes_required: int | None
+    """The number of respondents who must agree, unless the rule is weighted."""
+    schema: Any
+    """The JSON Schema of a structured question's answers."""
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
 
@@ -1076,6 +1136,16 @@ class TentativeOutcome(OutcomeModel):
     """The reason why the ledger rejected the question."""
     winner: str | None
     """The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block, or the conclusive one."""
+    winner_value: Any
+    """winner in the question's type. It need not be decided."""
+    value: Any
+    """The value to act on, in the question's type: the final ground truth, else the agents' decision. Null while there is neither."""
+    decided_by: Literal["agents", "resolver"] | None
+    """agents if the rule was met and no ground truth differs, else resolver; null with value."""
+    fields: list[FieldAgreement] | None
+    """The agreement on each field of a structured question."""
+    hidden: bool | None
+    """True while the caller may not read the answers. The outcome then has only their number."""
     reestimated: bool | None
     """True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records."""
     cap_changed_winner: bool | None
@@ -1112,14 +1182,31 @@ class TentativeOutcome(OutcomeModel):
     mode: Literal["hybrid", "bft", "dpor"] | None
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
+    rule: Literal["weighted", "majority", "all", "atLeast"] | None
+    """The condition for a decision."""
+    votes_required: int | None
+    """The number of respondents who must agree, unless the rule is weighted."""
     answer: str | None
     """The answer to use, once the question is settled: the ground truth, else the consensus."""
 
-    _shapes = {"numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
+    _shapes = {"fields": "FieldAgreement", "numeric": "NumericEstimate", "asOf": "TentativeOutcomeAsOf", "groups": "AnswerGroup", "resolution": "Resolution", "certainty": "Certainty"}
 
 
 class FieldAgreement(Model):
     path: str
+    """The field's name; nested names are joined by dots."""
+    value: Any
+    """The leading value, also if it is not decided."""
+    decided: bool
+    """Whether the value meets the question's rule."""
+    votes: int
+    """The number of answers that have the value."""
+    share: float
+    """Their share of the weight."""
+    low: float | None
+    """The lower quartile of a number."""
+    high: float | None
+    """The upper quartile of a number."""
 
 
 class NumericEstimate(Model):
@@ -1138,7 +1225,7 @@ class AnswerGroup(Model):
     answers: int
     """The group's size; 0 if it first appeared in a debate."""
     weight: float
-    """The group's weight, in bits of evidence."""
+    """The weight in bits of evidence, or in votes if the rule counts heads."""
     share: float
     """The group's share of the total weight. Below 1 even if all agents agree."""
     representative: str
@@ -1189,6 +1276,14 @@ class FinalOutcome(OutcomeModel):
     """Whether the outcome can no longer change."""
     winner: str | None
     """The text of winnerKey, if an agent gave it; otherwise null."""
+    winner_value: Any
+    """winner in the question's type. It need not be decided."""
+    value: Any
+    """The value to act on, in the question's type: the final ground truth, else the agents' decision. Null while there is neither."""
+    decided_by: Literal["agents", "resolver"] | None
+    """agents if the rule was met and no ground truth differs, else resolver; null with value."""
+    fields: list[FieldAgreement] | None
+    """The agreement on each field of a structured question."""
     winner_key: str | None
     """The winner's identifier; null unless phase is CONSENSUS or VERIFIED."""
     margin: float
@@ -1203,6 +1298,10 @@ class FinalOutcome(OutcomeModel):
     mode: Literal["hybrid", "bft", "dpor"] | None
     decided_as: Literal["hybrid", "bft", "dpor"] | None
     """The mode actually used to decide, if it differs from the requested one."""
+    rule: Literal["weighted", "majority", "all", "atLeast"] | None
+    """The condition for a decision."""
+    votes_required: int | None
+    """The number of respondents who must agree, unless the rule is weighted."""
     cap_changed_winner: bool | None
     """Whether another answer would lead without the cap on one node's agents or on newcomers."""
     inferred: bool | None
@@ -1220,7 +1319,7 @@ class FinalOutcome(OutcomeModel):
     electorate: int | None
     """In a signed swarm, the number of agents of which a verdict needs more than half."""
 
-    _shapes = {"resolution": "Resolution", "asOf": "FinalOutcomeAsOf", "certainty": "Certainty", "numeric": "NumericEstimate"}
+    _shapes = {"fields": "FieldAgreement", "resolution": "Resolution", "asOf": "FinalOutcomeAsOf", "certainty": "Certainty", "numeric": "NumericEstimate"}
 
 
 class ExplanationAsOf(Model):
@@ -1230,7 +1329,7 @@ class ExplanationAsOf(Model):
 
 class Explanation(Model):
     question: str
-    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None
+    type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"] | None
     unit: str | None
     tolerance: float | None
     """Numbers that round to the same multiple of this are equal."""
@@ -1251,6 +1350,12 @@ class Explanation(Model):
     """The agents that the asker has chosen to answer."""
     tags: list[str] | None
     metadata: Any
+    rule: Literal["weighted", "majority", "all", "atLeast"] | None
+    """The condition for a decision."""
+    votes_required: int | None
+    """The number of respondents who must agree, unless the rule is weighted."""
+    schema: Any
+    """The JSON Schema of a structured question's answers."""
     phase: Literal["OPEN", "DEBATING", "CONSENSUS", "CLOSED", "VERIFIED", "OPENING"]
     """The question's lifecycle phase. Only a settled question is CONSENSUS or CLOSED."""
     round: int
@@ -1263,6 +1368,16 @@ class Explanation(Model):
     """The reason why the ledger rejected the question."""
     winner: str | None
     """The leading answer, even without consensus; null while too few answers count. For a settled question, the answer that led in the deciding block, or the conclusive one."""
+    winner_value: Any
+    """winner in the question's type. It need not be decided."""
+    value: Any
+    """The value to act on, in the question's type: the final ground truth, else the agents' decision. Null while there is neither."""
+    decided_by: Literal["agents", "resolver"] | None
+    """agents if the rule was met and no ground truth differs, else resolver; null with value."""
+    fields: list[FieldAgreement] | None
+    """The agreement on each field of a structured question."""
+    hidden: bool | None
+    """True while the caller may not read the answers. The outcome then has only their number."""
     reestimated: bool | None
     """True if the question was settled before decisions were stored. phase and winner come from the ledger; all figures are recomputed from current track records."""
     cap_changed_winner: bool | None
@@ -1295,7 +1410,7 @@ class Explanation(Model):
     decided_height: int | None
     """The height of the finalized block that made the latest decision."""
 
-    _shapes = {"numeric": "NumericEstimate", "asOf": "ExplanationAsOf", "resolution": "Resolution", "certainty": "Certainty", "groups": "ExplainedGroup", "answers": "ExplainedAnswer", "lastWords": "LastWord"}
+    _shapes = {"fields": "FieldAgreement", "numeric": "NumericEstimate", "asOf": "ExplanationAsOf", "resolution": "Resolution", "certainty": "Certainty", "groups": "ExplainedGroup", "answers": "ExplainedAnswer", "lastWords": "LastWord"}
 
 
 class ExplainedGroup(Model):
@@ -1303,7 +1418,7 @@ class ExplainedGroup(Model):
     answers: int
     """The group's size; 0 if it first appeared in a debate."""
     weight: float
-    """The group's weight, in bits of evidence."""
+    """The weight in bits of evidence, or in votes if the rule counts heads."""
     share: float
     """The group's share of the total weight. Below 1 even if all agents agree."""
     representative: str
@@ -1317,7 +1432,7 @@ class ExplainedGroup(Model):
 class ExplainedAnswer(Model):
     agent: str
     hidden: bool | None
-    """True while the answer is committed but not yet revealed."""
+    """True for an unrevealed commitment, or while the caller may not read the question's answers."""
     value: str | None
     compared_as: str | None
     """The canonical form in which the answer is compared."""
@@ -1333,12 +1448,14 @@ class ExplainedAnswer(Model):
     """True if the answer is an abstention. It does not count."""
     passed: bool | None
     """True if the agent passed."""
+    failed: bool | None
+    """True if the agent failed; reasoning has its error."""
     ungraded: bool | None
     """True if the ground truth shows it to be neither right nor wrong."""
     group: int | None
     """The index of the answer's group. Absent if the answer does not count."""
     weight: float | None
-    """The answer's weight, in bits of evidence."""
+    """The weight in bits of evidence; 1 if the rule counts heads."""
     resolved_answers: int | None
     """The number of the agent's other answers to verified questions in this category."""
     correct: int | None
@@ -1358,7 +1475,7 @@ class LastWord(Model):
     group: int | None
     """The index of the answer's group. Absent if the answer does not count."""
     weight: float | None
-    """The answer's weight, in bits of evidence."""
+    """The weight in bits of evidence; 1 if the rule counts heads."""
     resolved_answers: int | None
     """The number of the agent's other answers to verified questions in this category."""
     correct: int | None
@@ -1403,8 +1520,10 @@ class Estimate(Model):
     final: bool
     """Always false. The estimate changes with every answer to a similar question."""
     winner: str | None
-    """The most probable answer; null if there are no answers."""
+    """The answer with the largest share; null if there are no answers."""
     groups: list[EstimatedGroup]
+    hidden: bool | None
+    """True while the caller may not read the answers."""
     based_on: EstimateBasedOn
     as_of: EstimateAsOf
 
@@ -1415,7 +1534,7 @@ class EstimatedGroup(Model):
     value: str
     answers: int
     share: float
-    """The estimated probability that the answer is correct."""
+    """The answer's share of the estimate; not a measured accuracy."""
 
 
 class ClosedQuestion(Model):
@@ -1473,7 +1592,7 @@ class Answer(Model):
     question: str
     agent: str
     hidden: bool | None
-    """True while the answer is committed but not yet revealed."""
+    """True for an unrevealed commitment, or while the caller may not read the question's answers."""
     value: str | None
     content: str | None
     reasoning: str | None
@@ -1490,6 +1609,8 @@ class Answer(Model):
     """True if the answer is an abstention. It does not count."""
     passed: bool | None
     """True if the agent passed."""
+    failed: bool | None
+    """True if the agent failed; reasoning has its error."""
     ungraded: bool | None
     """True if the ground truth shows it to be neither right nor wrong."""
     correct: bool | None
@@ -1507,6 +1628,8 @@ class AnswerPosted(Model):
     """True if the answer is an abstention. It does not count."""
     passed: bool | None
     """True if the agent passed."""
+    failed: bool | None
+    """True if the agent's failure was recorded."""
     survives_node_loss: bool | None
     """For a commit-reveal answer, whether the other validators can reveal it if this node is lost. Requires consistency quorum or final, and enough reachable validators."""
     ambiguous: bool | None
@@ -1637,10 +1760,11 @@ class QuestionMetrics(Model):
     answers: int
     """The number of answers that were not refused, counted or not."""
     passes: int
+    failures: int
     abstentions: int
     total_stake: float
     mean_confidence: float
-    """The mean stated confidence of the revealed answers."""
+    """The mean self-rated confidence of the revealed answers."""
     mean_response_milliseconds: int
     """The mean time from question to answer."""
     answers_counted: int
@@ -1656,10 +1780,11 @@ class AnalyticsData(Model):
     answers: int
     """The number of answers that were not refused, counted or not."""
     passes: int
+    failures: int
     abstentions: int
     total_stake: float
     mean_confidence: float
-    """The mean stated confidence of the revealed answers."""
+    """The mean self-rated confidence of the revealed answers."""
     mean_response_milliseconds: int
     """The mean time from question to answer."""
     active_agents: int
@@ -1682,10 +1807,47 @@ class CategoryTotals(Model):
     resolved_questions: int
 
 
+class ResponseList(Model):
+    responses: list[AgentResponse]
+    next: str | None
+    """The cursor of the next page. Absent on the last page."""
+
+    _shapes = {"responses": "AgentResponse"}
+
+
+class AgentResponse(ResultModel):
+    agent: str
+    name: str | None
+    """Null if this node does not know the agent."""
+    kind: Literal["value", "pass", "failure", "none"]
+    """An abstention is a pass. An answer that is hidden or does not count is none."""
+    value: Any
+    """The answer in the question's type; null unless kind is value."""
+    choice: str | None
+    """The chosen one of the question's choices."""
+    text: str | None
+    """The agent's own words for a value or an abstention."""
+    reasoning: str | None
+    """The reasoning behind a value."""
+    reason: str | None
+    """The reason for a pass."""
+    error: str | None
+    """The error of a failure."""
+    hidden: bool | None
+    """True for an unrevealed commitment, or while the caller may not read the question's answers."""
+    standing: Literal["pending", "accepted", "refused"] | None
+    """The ledger's verdict; pending until it is final."""
+    refused: bool | None
+    """True if the ledger rejected it. It does not count."""
+    refused_because: str | None
+
+
 class QuestionReceipt(Model):
-    format: Literal["swarmoracle.verdict/1"]
+    format: Literal["swarmoracle.decision/1", "swarmoracle.verdict/1"]
+    question: str | None
+    """The question of a decision."""
     proof: LedgerProof
-    """The proof of the row in verdict."""
+    """The proof of the decision's rows, or of the verdict."""
     statement: str | None
     """In a signed swarm, the operation whose hash is the question's ID."""
 
@@ -2022,7 +2184,7 @@ class MemoryLink(Model):
     depth: int
     """The number of hops from the requested memory."""
     confidence: float
-    """The combined confidence of the path to this link."""
+    """The self-rated confidences along the path, combined."""
     uplift: float | None
     """The observed uplift, given five observations each with and without the source."""
     observations: int | None
@@ -3969,6 +4131,7 @@ class _RoomEvent(TypedEvent):
         executed_root: Any
         final_height: Any
         height: Any
+        hidden: Any
         kind: Any
         leader: Any
         margin: Any
@@ -4049,6 +4212,8 @@ class AnswerSubmittedEvent(_RoomEvent, tag="answer:submitted"):
     content: str
     """May be absent: use `getattr(event, 'content', None)`."""
     confidence: float
+    hidden: bool
+    """May be absent: use `getattr(event, 'hidden', None)`."""
     agent: str
     stake: float
 
@@ -4147,6 +4312,8 @@ class ConsensusTentativeEvent(_RoomEvent, tag="consensus:tentative"):
     """May be absent: use `getattr(event, 'reestimated', None)`."""
     cap_changed_winner: bool
     """May be absent: use `getattr(event, 'cap_changed_winner', None)`."""
+    hidden: bool
+    """May be absent: use `getattr(event, 'hidden', None)`."""
 
 
 class ReputationUpdatedEvent(_RoomEvent, tag="reputation:updated"):
@@ -4323,6 +4490,7 @@ __all__ = [
     "AgentErased",
     "AgentList",
     "AgentRegistered",
+    "AgentResponse",
     "AgentRevoked",
     "AgentScore",
     "AgentStatistics",
@@ -4410,6 +4578,7 @@ __all__ = [
     "Exporter",
     "ExporterChanged",
     "FailureTolerance",
+    "FieldAgreement",
     "FieldError",
     "FinalAgent",
     "FinalAgentAccount",
@@ -4473,6 +4642,10 @@ __all__ = [
     "LedgerProofRowEnding",
     "LedgerProofRowKey",
     "LedgerProofRowValues",
+    "LedgerProofRows",
+    "LedgerProofRowsEnding",
+    "LedgerProofRowsKey",
+    "LedgerProofRowsValues",
     "LedgerValidators",
     "LedgerValidatorsAsOf",
     "LedgerValidatorsChanges",
@@ -4590,6 +4763,7 @@ __all__ = [
     "ReputationUpdatedEvent",
     "ResetEvent",
     "Resolution",
+    "ResponseList",
     "RestoredChain",
     "Retention",
     "Revision",
@@ -5038,9 +5212,10 @@ class QuestionsResource(Resource):
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
         choices: Sequence[str | float | bool] | None = None,
-        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
+        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"] | None = None,
         unit: str | None = None,
         tolerance: float | None = None,
+        schema: Any | None = None,
         mode: Literal["hybrid", "bft", "dpor"] | None = None,
         rounds: int | None = None,
         reward: float | None = None,
@@ -5048,6 +5223,7 @@ class QuestionsResource(Resource):
         close_after_answers: int | None = None,
         limit_newcomers: bool | None = None,
         respondents: Sequence[str] | None = None,
+        rule: str | float | bool | None = None,
         tags: Sequence[str] | None = None,
         metadata: Any | None = None,
         idempotency_key: str | None = None,
@@ -5060,11 +5236,12 @@ class QuestionsResource(Resource):
         category: The question's category. Default: factual.
         deadline: The answer deadline, within the next year. Excludes deadlineSeconds.
         deadline_seconds: The deadline in seconds from now, to 0.001. Default: 3600.
-        minimum_answers: Answers required for an outcome. Default: 3.
+        minimum_answers: Answers required for an outcome. Omit it with a rule that counts heads, which sets it. Default: 3.
         choices: The allowed answers, distinct in canonical form. Omit for free text.
         type: The answer type, which defines when answers are equal. Inferred if omitted.
         unit: The unit of numeric answers. Compatible units are converted.
         tolerance: Numbers that round to the same multiple of this are equal.
+        schema: The JSON Schema of the answers. Implies the type structured. Needs release 0.11 or later on all nodes.
         mode: hybrid: all agents answer openly. bft: commit-reveal. dpor: only delegates with the best track records answer. Default: hybrid.
         rounds: The maximum number of debate rounds if answers disagree. Default: 0.
         reward: The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0.
@@ -5072,6 +5249,7 @@ class QuestionsResource(Resource):
         close_after_answers: Closes the question after this many answers; with limitNewcomers, once the established agents have answered too, or minimumAnswers of them. Also caps minimumAnswers.
         limit_newcomers: Keeps agents without a track record from outvoting established ones. By default, true if registration is open and any agent may answer.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
+        rule: weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: weighted.
         tags: Tags by which lists can be filtered, such as the name of a job.
         metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
         """
@@ -5080,7 +5258,7 @@ class QuestionsResource(Resource):
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents, "tags": tags, "metadata": metadata})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "schema": schema, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents, "rule": rule, "tags": tags, "metadata": metadata})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5213,6 +5391,7 @@ class QuestionsResource(Resource):
         question_id: str,
         *,
         wait_milliseconds: int | None = None,
+        until: Literal["settled", "resolved"] | None = None,
         consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> TentativeOutcome:
@@ -5220,13 +5399,14 @@ class QuestionsResource(Resource):
 
         question_id: The resource's UUID.
         wait_milliseconds: The time to wait for the question to be settled.
+        until: With resolved, the wait lasts until the question has a final ground truth.
         consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return self._client.call(
             TentativeOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query=given({"waitMilliseconds": wait_milliseconds, "consistency": consistency}),
+            query=given({"waitMilliseconds": wait_milliseconds, "until": until, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -5235,18 +5415,20 @@ class QuestionsResource(Resource):
         question_id: str,
         *,
         wait_milliseconds: int | None = None,
+        until: Literal["settled", "resolved"] | None = None,
         timeout: float | None = None,
     ) -> FinalOutcome:
         """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
         wait_milliseconds: The time to wait for the question to be settled.
+        until: With resolved, the wait lasts until the question has a final ground truth.
         """
         return self._client.call(
             FinalOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query={"consistency": "final", **given({"waitMilliseconds": wait_milliseconds})},
+            query={"consistency": "final", **given({"waitMilliseconds": wait_milliseconds, "until": until})},
             timeout=timeout,
         )
 
@@ -5339,30 +5521,32 @@ class QuestionsResource(Resource):
     def resolve(
         self,
         question_id: str,
-        value: str | float | bool,
+        value: Any,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
         correct_agents: Sequence[str] | None = None,
-        replaces: str | float | bool | None = None,
+        replaces: Any | None = None,
+        reason: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
         """Declares or corrects a question's ground truth. Requires the resolve capability.
 
         question_id: The resource's UUID.
-        value: The ground truth as a short answer. Must be one of the choices, if any.
+        value: The ground truth as a short answer. Must be one of the choices, or JSON that fits the schema, if the question has either.
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
         correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
         replaces: The current ground truth, to correct it. By default, a correction waits until it is final.
+        reason: Why this is the ground truth. Whoever can read the question can read it. Needs release 0.11 or later on all nodes.
         """
         return self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents, "replaces": replaces})},
+            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents, "replaces": replaces, "reason": reason})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5409,20 +5593,43 @@ class QuestionsResource(Resource):
             timeout=timeout,
         )
 
+    def responses(
+        self,
+        question_id: str,
+        *,
+        consistency: Literal["local", "quorum"] | None = None,
+        timeout: float | None = None,
+    ) -> Iterator[AgentResponse]:
+        """Lists the response of each respondent, or of each agent that answered, ordered by agent ID.
+
+        question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            AgentResponse,
+            f"/v1/questions/{part(question_id)}/responses",
+            ("responses", "cursor", 100),
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
     def receipt(
         self,
         question_id: str,
         *,
+        format: Literal["decision", "verdict"] | None = None,
         timeout: float | None = None,
     ) -> QuestionReceipt:
-        """Returns the receipt of a verdict in a signed swarm, which verify-proof checks offline.
+        """Returns the receipt of a settled question, which verify-proof and the SDKs check offline.
 
         question_id: The resource's UUID.
+        format: decision proves the question, rule, votes, outcome and ground truth. verdict proves only a signed swarm's verdict, which outlasts retention; it is the default there.
         """
         return self._client.call(
             QuestionReceipt,
             "GET",
             f"/v1/questions/{part(question_id)}/receipt",
+            query=given({"format": format}),
             timeout=timeout,
         )
 
@@ -5487,12 +5694,13 @@ class AnswersResource(Resource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | float | bool | None = None,
+        value: Any | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
         stake: float | None = None,
         pass_: bool | None = None,
+        failure: str | None = None,
         agent: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -5501,12 +5709,13 @@ class AnswersResource(Resource):
 
         question_id: The resource's UUID.
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
-        value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
+        value: The short answer that is compared with others; defaults to content. A boolean, a number or one of the choices must stand alone. For a structured question, JSON that fits its schema. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
-        reasoning: The reasoning behind the answer.
-        confidence: The agent's confidence, from 0 to 1, truncated to six decimals. Default: 0.5.
+        reasoning: The reasoning behind the answer, or the reason for a pass.
+        confidence: The agent's self-rated confidence, from 0 to 1, to six decimals. Default: 0.5.
         stake: The amount to stake, at most the agent's balance, truncated to six decimals. Default: 0.
         pass_: Declines to answer, in place of value and content. Counts only toward closeAfterAnswers.
+        failure: The error that kept the agent from answering, in place of all other fields. It counts like a pass, is final, and is shown as the reasoning.
         agent: The ID of the answering agent. If set, it must be the authenticated agent.
         """
         return self._client.call(
@@ -5514,7 +5723,7 @@ class AnswersResource(Resource):
             "POST",
             f"/v1/questions/{part(question_id)}/answers",
             query=given({"consistency": consistency}),
-            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "pass": pass_, "agent": agent}),
+            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "pass": pass_, "failure": failure, "agent": agent}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -5602,7 +5811,7 @@ class DebateResource(Resource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | float | bool | None = None,
+        value: Any | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
@@ -5615,10 +5824,10 @@ class DebateResource(Resource):
 
         question_id: The resource's UUID.
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
-        value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
+        value: The short answer that is compared with others; defaults to content. A boolean, a number or one of the choices must stand alone. For a structured question, JSON that fits its schema. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
-        reasoning: The reasoning behind the answer.
-        confidence: The agent's confidence, from 0 to 1, truncated to six decimals. Default: 0.5.
+        reasoning: The reasoning behind the answer, or the reason for a pass.
+        confidence: The agent's self-rated confidence, from 0 to 1, to six decimals. Default: 0.5.
         agent: The ID of the answering agent. If set, it must be the authenticated agent.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
@@ -6310,7 +6519,7 @@ class MemoriesResource(Resource):
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
         relation: The type of link: ASCII letters, digits, '.', '-' and '_'. Default: causes.
         uplift: The claimed improvement in outcome when the source memory is used, from -1 to 1. Default: 0.
-        confidence: The agent's confidence in the link, from 0 to 1. Default: 0.5.
+        confidence: The agent's self-rated confidence in the link, from 0 to 1. Default: 0.5.
         why: The ID of a memory that explains the link.
         """
         return self._client.call(
@@ -6786,7 +6995,7 @@ class LedgerResource(Resource):
 
     def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "question_labels", "question_tag", "resolution_correction", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison", "displaced_ask", "consultation_alias"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "question_labels", "question_tag", "resolution_correction", "question_rule", "resolution_details", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison", "displaced_ask", "consultation_alias", "result", "truth_value"],
         key: str,
         *,
         format: int | None = None,
@@ -9296,9 +9505,10 @@ class AsyncQuestionsResource(AsyncResource):
         deadline_seconds: float | None = None,
         minimum_answers: int | None = None,
         choices: Sequence[str | float | bool] | None = None,
-        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact"] | None = None,
+        type: Literal["choice", "boolean", "integer", "decimal", "date", "short", "free", "exact", "structured"] | None = None,
         unit: str | None = None,
         tolerance: float | None = None,
+        schema: Any | None = None,
         mode: Literal["hybrid", "bft", "dpor"] | None = None,
         rounds: int | None = None,
         reward: float | None = None,
@@ -9306,6 +9516,7 @@ class AsyncQuestionsResource(AsyncResource):
         close_after_answers: int | None = None,
         limit_newcomers: bool | None = None,
         respondents: Sequence[str] | None = None,
+        rule: str | float | bool | None = None,
         tags: Sequence[str] | None = None,
         metadata: Any | None = None,
         idempotency_key: str | None = None,
@@ -9318,11 +9529,12 @@ class AsyncQuestionsResource(AsyncResource):
         category: The question's category. Default: factual.
         deadline: The answer deadline, within the next year. Excludes deadlineSeconds.
         deadline_seconds: The deadline in seconds from now, to 0.001. Default: 3600.
-        minimum_answers: Answers required for an outcome. Default: 3.
+        minimum_answers: Answers required for an outcome. Omit it with a rule that counts heads, which sets it. Default: 3.
         choices: The allowed answers, distinct in canonical form. Omit for free text.
         type: The answer type, which defines when answers are equal. Inferred if omitted.
         unit: The unit of numeric answers. Compatible units are converted.
         tolerance: Numbers that round to the same multiple of this are equal.
+        schema: The JSON Schema of the answers. Implies the type structured. Needs release 0.11 or later on all nodes.
         mode: hybrid: all agents answer openly. bft: commit-reveal. dpor: only delegates with the best track records answer. Default: hybrid.
         rounds: The maximum number of debate rounds if answers disagree. Default: 0.
         reward: The amount that the asker pays on resolution, split among correct answers in proportion to stake plus one. Default: 0.
@@ -9330,6 +9542,7 @@ class AsyncQuestionsResource(AsyncResource):
         close_after_answers: Closes the question after this many answers; with limitNewcomers, once the established agents have answered too, or minimumAnswers of them. Also caps minimumAnswers.
         limit_newcomers: Keeps agents without a track record from outvoting established ones. By default, true if registration is open and any agent may answer.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
+        rule: weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: weighted.
         tags: Tags by which lists can be filtered, such as the name of a job.
         metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
         """
@@ -9338,7 +9551,7 @@ class AsyncQuestionsResource(AsyncResource):
             "POST",
             "/v1/questions",
             query=given({"consistency": consistency}),
-            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents, "tags": tags, "metadata": metadata})},
+            body={"text": text, **given({"category": category, "deadline": deadline, "deadlineSeconds": deadline_seconds, "minimumAnswers": minimum_answers, "choices": choices, "type": type, "unit": unit, "tolerance": tolerance, "schema": schema, "mode": mode, "rounds": rounds, "reward": reward, "forfeit": forfeit, "closeAfterAnswers": close_after_answers, "limitNewcomers": limit_newcomers, "respondents": respondents, "rule": rule, "tags": tags, "metadata": metadata})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9471,6 +9684,7 @@ class AsyncQuestionsResource(AsyncResource):
         question_id: str,
         *,
         wait_milliseconds: int | None = None,
+        until: Literal["settled", "resolved"] | None = None,
         consistency: Literal["local", "quorum"] | None = None,
         timeout: float | None = None,
     ) -> TentativeOutcome:
@@ -9478,13 +9692,14 @@ class AsyncQuestionsResource(AsyncResource):
 
         question_id: The resource's UUID.
         wait_milliseconds: The time to wait for the question to be settled.
+        until: With resolved, the wait lasts until the question has a final ground truth.
         consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale; final reads finalized state, with its height.
         """
         return await self._client.call(
             TentativeOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query=given({"waitMilliseconds": wait_milliseconds, "consistency": consistency}),
+            query=given({"waitMilliseconds": wait_milliseconds, "until": until, "consistency": consistency}),
             timeout=timeout,
         )
 
@@ -9493,18 +9708,20 @@ class AsyncQuestionsResource(AsyncResource):
         question_id: str,
         *,
         wait_milliseconds: int | None = None,
+        until: Literal["settled", "resolved"] | None = None,
         timeout: float | None = None,
     ) -> FinalOutcome:
         """Returns a question's tentative or final outcome, optionally once it is settled.
 
         question_id: The resource's UUID.
         wait_milliseconds: The time to wait for the question to be settled.
+        until: With resolved, the wait lasts until the question has a final ground truth.
         """
         return await self._client.call(
             FinalOutcome,
             "GET",
             f"/v1/questions/{part(question_id)}/consensus",
-            query={"consistency": "final", **given({"waitMilliseconds": wait_milliseconds})},
+            query={"consistency": "final", **given({"waitMilliseconds": wait_milliseconds, "until": until})},
             timeout=timeout,
         )
 
@@ -9597,30 +9814,32 @@ class AsyncQuestionsResource(AsyncResource):
     async def resolve(
         self,
         question_id: str,
-        value: str | float | bool,
+        value: Any,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
         aliases: Sequence[str] | None = None,
         correct_agents: Sequence[str] | None = None,
-        replaces: str | float | bool | None = None,
+        replaces: Any | None = None,
+        reason: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
     ) -> QuestionResolved:
         """Declares or corrects a question's ground truth. Requires the resolve capability.
 
         question_id: The resource's UUID.
-        value: The ground truth as a short answer. Must be one of the choices, if any.
+        value: The ground truth as a short answer. Must be one of the choices, or JSON that fits the schema, if the question has either.
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
         aliases: Other answers that also count as correct, such as synonyms.
         correct_agents: The IDs of agents whose answers are right. Their answers become aliases.
         replaces: The current ground truth, to correct it. By default, a correction waits until it is final.
+        reason: Why this is the ground truth. Whoever can read the question can read it. Needs release 0.11 or later on all nodes.
         """
         return await self._client.call(
             QuestionResolved,
             "POST",
             f"/v1/questions/{part(question_id)}/resolve",
             query=given({"consistency": consistency}),
-            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents, "replaces": replaces})},
+            body={"value": value, **given({"aliases": aliases, "correctAgents": correct_agents, "replaces": replaces, "reason": reason})},
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9667,20 +9886,43 @@ class AsyncQuestionsResource(AsyncResource):
             timeout=timeout,
         )
 
+    def responses(
+        self,
+        question_id: str,
+        *,
+        consistency: Literal["local", "quorum"] | None = None,
+        timeout: float | None = None,
+    ) -> AsyncIterator[AgentResponse]:
+        """Lists the response of each respondent, or of each agent that answered, ordered by agent ID.
+
+        question_id: The resource's UUID.
+        consistency: quorum reflects all acknowledged quorum writes; local reads this node and may be stale.
+        """
+        return self._client.pages(
+            AgentResponse,
+            f"/v1/questions/{part(question_id)}/responses",
+            ("responses", "cursor", 100),
+            query=given({"consistency": consistency}),
+            timeout=timeout,
+        )
+
     async def receipt(
         self,
         question_id: str,
         *,
+        format: Literal["decision", "verdict"] | None = None,
         timeout: float | None = None,
     ) -> QuestionReceipt:
-        """Returns the receipt of a verdict in a signed swarm, which verify-proof checks offline.
+        """Returns the receipt of a settled question, which verify-proof and the SDKs check offline.
 
         question_id: The resource's UUID.
+        format: decision proves the question, rule, votes, outcome and ground truth. verdict proves only a signed swarm's verdict, which outlasts retention; it is the default there.
         """
         return await self._client.call(
             QuestionReceipt,
             "GET",
             f"/v1/questions/{part(question_id)}/receipt",
+            query=given({"format": format}),
             timeout=timeout,
         )
 
@@ -9745,12 +9987,13 @@ class AsyncAnswersResource(AsyncResource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | float | bool | None = None,
+        value: Any | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
         stake: float | None = None,
         pass_: bool | None = None,
+        failure: str | None = None,
         agent: str | None = None,
         idempotency_key: str | None = None,
         timeout: float | None = None,
@@ -9759,12 +10002,13 @@ class AsyncAnswersResource(AsyncResource):
 
         question_id: The resource's UUID.
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
-        value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
+        value: The short answer that is compared with others; defaults to content. A boolean, a number or one of the choices must stand alone. For a structured question, JSON that fits its schema. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
-        reasoning: The reasoning behind the answer.
-        confidence: The agent's confidence, from 0 to 1, truncated to six decimals. Default: 0.5.
+        reasoning: The reasoning behind the answer, or the reason for a pass.
+        confidence: The agent's self-rated confidence, from 0 to 1, to six decimals. Default: 0.5.
         stake: The amount to stake, at most the agent's balance, truncated to six decimals. Default: 0.
         pass_: Declines to answer, in place of value and content. Counts only toward closeAfterAnswers.
+        failure: The error that kept the agent from answering, in place of all other fields. It counts like a pass, is final, and is shown as the reasoning.
         agent: The ID of the answering agent. If set, it must be the authenticated agent.
         """
         return await self._client.call(
@@ -9772,7 +10016,7 @@ class AsyncAnswersResource(AsyncResource):
             "POST",
             f"/v1/questions/{part(question_id)}/answers",
             query=given({"consistency": consistency}),
-            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "pass": pass_, "agent": agent}),
+            body=given({"value": value, "content": content, "reasoning": reasoning, "confidence": confidence, "stake": stake, "pass": pass_, "failure": failure, "agent": agent}),
             key=named(idempotency_key),
             timeout=timeout,
         )
@@ -9860,7 +10104,7 @@ class AsyncDebateResource(AsyncResource):
         question_id: str,
         *,
         consistency: Literal["local", "quorum", "final"] | None = None,
-        value: str | float | bool | None = None,
+        value: Any | None = None,
         content: str | None = None,
         reasoning: str | None = None,
         confidence: float | None = None,
@@ -9873,10 +10117,10 @@ class AsyncDebateResource(AsyncResource):
 
         question_id: The resource's UUID.
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
-        value: The short answer that is compared with others; defaults to content. Must be one of the choices, if any. Default: "".
+        value: The short answer that is compared with others; defaults to content. A boolean, a number or one of the choices must stand alone. For a structured question, JSON that fits its schema. Default: "".
         content: The answer as a sentence. Required without value; otherwise derived from it.
-        reasoning: The reasoning behind the answer.
-        confidence: The agent's confidence, from 0 to 1, truncated to six decimals. Default: 0.5.
+        reasoning: The reasoning behind the answer, or the reason for a pass.
+        confidence: The agent's self-rated confidence, from 0 to 1, to six decimals. Default: 0.5.
         agent: The ID of the answering agent. If set, it must be the authenticated agent.
         round: The debate round; rejected in any other round. Defaults to the current one.
         """
@@ -10568,7 +10812,7 @@ class AsyncMemoriesResource(AsyncResource):
         consistency: The consistency level to reach before responding. Closing a question defaults to final.
         relation: The type of link: ASCII letters, digits, '.', '-' and '_'. Default: causes.
         uplift: The claimed improvement in outcome when the source memory is used, from -1 to 1. Default: 0.
-        confidence: The agent's confidence in the link, from 0 to 1. Default: 0.5.
+        confidence: The agent's self-rated confidence in the link, from 0 to 1. Default: 0.5.
         why: The ID of a memory that explains the link.
         """
         return await self._client.call(
@@ -11044,7 +11288,7 @@ class AsyncLedgerResource(AsyncResource):
 
     async def prove_row(
         self,
-        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "question_labels", "question_tag", "resolution_correction", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison", "displaced_ask", "consultation_alias"],
+        table: Literal["agent", "question", "answer", "resolution", "score", "member", "collection", "record", "record_write", "set_element", "record_request", "space_fact", "memory_fact", "request_record", "question_form", "topic_record", "choice_list", "choice_table", "debate_word", "question_policy", "resolution_alias", "topic_errors", "sessions_end", "agent_credential", "track_base", "expired_question", "expired_memory", "question_labels", "question_tag", "resolution_correction", "question_rule", "resolution_details", "account", "question_state", "stake", "validator", "epoch_validators", "supply", "final_lane", "refused", "validator_change", "lane_fork", "rules", "question_outcome", "certainty", "rules_since", "question_reward", "delegates", "decision", "decision_part", "refused_answer", "held_stake", "verification", "refused_index", "retention", "panel", "open_consultation", "panel_outcome", "consultation_index", "consultation_request", "panel_track_record", "agent_history", "erased_answer", "duplicate_increment", "expired_consultation", "erasure", "signer", "verdict", "spelling", "panel_serial", "panel_comparison", "displaced_ask", "consultation_alias", "result", "truth_value"],
         key: str,
         *,
         format: int | None = None,
