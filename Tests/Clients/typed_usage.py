@@ -52,6 +52,7 @@ class Risk(enum.Enum):
 
 async def decisions(swarm: SwarmOracle, other: AsyncSwarmOracle, worker: Worker) -> None:
     assert_type(swarm.decide("May it?", ["ada", worker, other], type=bool, rule="all", review=True).value, bool)
+    assert_type(swarm.decide("May it?", ["ada"]).value, bool)
     assert_type(swarm.decide("Which?", ["ada"], type=Risk, rule=2).responses[0].value, Risk | None)
     assert_type(swarm.decide("Which?", ["ada"], type=set[Risk]).value, set[Risk])
     assert_type(swarm.decide("Which?", ["ada"], type=[Risk.LOW, Risk.HIGH]).value, Risk)

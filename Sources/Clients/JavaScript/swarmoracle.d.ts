@@ -287,7 +287,7 @@ export class SwarmOracle {
   /** Waits until a question is settled. Rejects with "outcome-timeout" after `timeout`, 60 s by default. */
   outcome(questionId: string, options?: CallOptions & { consistency?: "local" | "quorum" }): Promise<Outcome>;
   /** Asks jurors, and waits until their answers meet the rule. Rejects with "no-decision" if they do not. The type of
-   * the value follows from `choices` or `type`; for a JSON Schema, name it: `decide<Verdict>(…)`. */
+   * the value follows from `choices` or `type`, and is a boolean by default. For a JSON Schema, name it: `decide<Verdict>(…)`. */
   decide<Value extends Choice>(
     text: string,
     jurors: ReadonlyArray<Respondent>,
@@ -295,7 +295,9 @@ export class SwarmOracle {
       & ({ choices: ReadonlyArray<Value>; type?: AnswerType } | { type: ReadonlyArray<Value> }),
   ): Promise<Decision<Value>>;
   decide(
-    text: string, jurors: ReadonlyArray<Respondent>, options: DecideOptions & { type: BooleanConstructor | "boolean" },
+    text: string,
+    jurors: ReadonlyArray<Respondent>,
+    options?: DecideOptions & { type?: BooleanConstructor | "boolean"; choices?: undefined },
   ): Promise<Decision<boolean>>;
   decide(
     text: string,

@@ -40,10 +40,10 @@ async function jury(t, scripts) {
 }
 
 describe("decide", { concurrency: true }, () => {
-  test("returns a boolean, and fetches the receipt on first use", async (t) => {
+  test("returns a boolean by default, and fetches the receipt on first use", async (t) => {
     const receipt = [problem("not-final", 409), { format: "swarmoracle.decision/1" }];
     const { client, decide, sent } = await jury(t, { consensus: [decided(false)], receipt });
-    const decision = await decide({ type: Boolean, key: "ticket", timeout: 1_500 }, [client, "ben", { id: ada }]);
+    const decision = await decide({ key: "ticket", timeout: 1_500 }, [client, "ben", { id: ada }]);
     assert.deepEqual([decision.value, decision.decidedBy, sent("receipt")], [false, "agents", []]);
     const [{ body, headers }] = sent("questions");
     const expected = { type: "boolean", rule: "majority", deadlineSeconds: 1.5, respondents: [ada, ben, cleo] };

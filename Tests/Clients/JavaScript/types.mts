@@ -54,7 +54,7 @@ export async function serving(swarm: SwarmOracle, signal: AbortSignal): Promise<
 export async function deciding(swarm: SwarmOracle): Promise<[boolean, number, "a" | "b", "a" | "b", string]> {
   const jurors = ["ada", swarm, swarm.serve(() => true)];
   await swarm.questions.ask("Why?", { type: Boolean, respondents: jurors, rule: 2 });
-  const decision = await swarm.decide("May it?", jurors, { type: Boolean, rule: "all", review: true, key: "k" });
+  const decision = await swarm.decide("May it?", jurors, { rule: "all", review: true, key: "k" });
   await decision.receipt.save("receipt.json");
   // @ts-expect-error: no rule has this name.
   await swarm.decide("May it?", jurors, { type: Boolean, rule: "most" });

@@ -95,7 +95,7 @@ class Decisions(Case):
             {"responses": [{"agent": "a", "name": "ada", "kind": "value", "value": False}], "next": "2"},
             {"responses": [{"agent": "b", "name": "ben", "kind": "none"}]},
         ]
-        decision = self.decide(OPEN, decided(False), type=bool, key="ticket")
+        decision = self.decide(OPEN, decided(False), key="ticket")
         self.assertIs(decision.value, False)
         self.assertEqual([*map(str, decision.responses)], ["ada: False", "ben did not answer"])
         self.assertRaises(TypeError, bool, decision)
@@ -232,6 +232,12 @@ class Types(Case):
 
     def test_a_value_that_the_model_rejects_is_no_decision(self):
         self.assertRaisesRegex(NoDecision, "given type", self.decide, decided({"risk": "low", "n": -1}), type=Finding)
+
+    def test_a_false_that_an_untyped_question_has_stored_as_text_is_false(self):
+        for text, truth in ("false", False), ("true", True), ("falsehood", True):
+            outcome = swarmoracle.TentativeOutcome(decided(text, text, winner=text))
+            for field in outcome.answer, outcome.winner, outcome.value:
+                self.assertEqual((field, bool(field)), (text, truth))
 
     def test_the_texts_of_a_boolean_outcome_have_its_truth_value(self):
         self.node.scripts["consensus"] = [decided(False, "false", winner="Yes.", winnerValue=True, question="q")]

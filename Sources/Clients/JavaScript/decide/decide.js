@@ -56,7 +56,8 @@ export class Deciding {
     this.#hasReview = review;
     this.#timeout = timeout;
     const allTags = review ? [...new Set([...(tags ?? []), reviewTag])] : tags;
-    this.#fields = { ...others, ...termsOf(type, choices), rule: rule ?? "majority", tags: allTags };
+    const terms = termsOf(type ?? (choices == null ? Boolean : undefined), choices);
+    this.#fields = { ...others, ...terms, rule: rule ?? "majority", tags: allTags };
   }
 
   /** @param {string} text @param {unknown} jurors */

@@ -14,15 +14,12 @@ from ._steps import Request
 if TYPE_CHECKING:
     from ._client import AsyncSwarmOracle, SwarmOracle
 
-Rule = Literal["weighted", "majority", "all"] | int
-
 
 class QuestionOptions(TypedDict, total=False):
     """The options that `questions.ask` and `decide` share. `QuestionsResource.ask` describes them."""
 
     consistency: Literal["local", "quorum", "final"] | None
     category: Literal["factual", "predictive", "analytical", "creative"] | None
-    rule: Rule | None
     minimum_answers: int | None
     unit: str | None
     tolerance: float | None
@@ -39,6 +36,7 @@ class QuestionOptions(TypedDict, total=False):
 class AskOptions(QuestionOptions, total=False):
     deadline: Timestamp | None
     deadline_seconds: float | None
+    rule: str | float | None
     schema: Any
 
 

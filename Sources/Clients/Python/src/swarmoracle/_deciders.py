@@ -29,8 +29,11 @@ class Decider(ABC):
     def decide(self, text: str, jurors: Jurors, *, type: list[T], **options: Unpack[DecideOptions]) -> Decision[T]: ...
 
     @overload
+    def decide(self, text: str, jurors: Jurors, **options: Unpack[DecideOptions]) -> Decision[bool]: ...
+
+    @overload
     def decide(
-        self, text: str, jurors: Jurors, *, type: object = None, choices: None = None, **options: Unpack[DecideOptions]
+        self, text: str, jurors: Jurors, *, type: object, choices: None = None, **options: Unpack[DecideOptions]
     ) -> Decision[Any]: ...
 
     def decide(
@@ -41,7 +44,7 @@ class Decider(ABC):
 
         jurors: Names, IDs, registrations, workers or clients.
         type: `bool`, `int`, `float`, `str`, an `Enum`, a `Literal`, a list of choices, `list[…]` or `set[…]` of an
-            `Enum`, a dataclass, a Pydantic model, a JSON Schema, or the name of an API type. Default: a short text.
+            `Enum`, a dataclass, a Pydantic model, a JSON Schema, or the name of an API type. Default: `bool`.
         choices: The allowed answers. The value is one of these objects.
         rule: "majority" (the default), "all", a number of jurors that is more than half, or "weighted".
         timeout: The seconds until the jurors' deadline. Default: 300.
@@ -75,8 +78,11 @@ class AsyncDecider(ABC):
     ) -> AsyncDecision[T]: ...
 
     @overload
+    async def decide(self, text: str, jurors: Jurors, **options: Unpack[DecideOptions]) -> AsyncDecision[bool]: ...
+
+    @overload
     async def decide(
-        self, text: str, jurors: Jurors, *, type: object = None, choices: None = None, **options: Unpack[DecideOptions]
+        self, text: str, jurors: Jurors, *, type: object, choices: None = None, **options: Unpack[DecideOptions]
     ) -> AsyncDecision[Any]: ...
 
     async def decide(

@@ -8,7 +8,7 @@ import math
 import time
 from collections.abc import Callable, Generator, Iterable, Mapping
 from datetime import datetime
-from typing import Any, TypeVar
+from typing import Any, Literal, TypeVar
 
 from ._answer_types import AnswerType
 from ._asking import QuestionOptions, check_options, posting
@@ -41,6 +41,7 @@ LOG = PACKAGE_LOG.getChild("decide")
 
 
 class DecideOptions(QuestionOptions, total=False):
+    rule: Literal["majority", "all", "weighted"] | int | None
     timeout: float
     review: bool
     key: str | None
@@ -56,7 +57,8 @@ class Deciding:
         check_options("decide", options, DecideOptions.__optional_keys__)
         fields: Fields = dict(options)
         self._jurors = jurors
-        self._type = AnswerType(annotation, choices)
+        is_untyped = annotation is None and choices is None
+        self._type = AnswerType(bool if is_untyped else annotation, choices)
         self._key: str | None = fields.pop("key", None)
         self._has_review = fields.pop("review", False)
         self._timeout = float(fields.pop("timeout", TIMEOUT_SECONDS))

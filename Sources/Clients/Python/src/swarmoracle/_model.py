@@ -97,15 +97,18 @@ class ResultModel(Model):
 
 
 class AnswerModel(Model):
-    """A response object whose `answer` and `winner` have the truth value of a boolean, if they are one."""
+    """A response object whose `answer`, `winner` and `value` have the truth value of a boolean, if they are one."""
 
-    _TYPED_FIELDS: ClassVar[Mapping[str, str]] = {"answer": "value", "winner": "winnerValue"}
+    _TYPED_FIELDS: ClassVar[Mapping[str, str]] = {"answer": "value", "winner": "winnerValue", "value": "value"}
 
     def _shaped(self, key: str, value: Any) -> Any:
-        typed = self.raw.get(self._TYPED_FIELDS.get(key, ""))
-        if isinstance(value, str) and isinstance(typed, bool):
+        if key not in self._TYPED_FIELDS or not isinstance(value, str):
+            return super()._shaped(key, value)
+        typed = self.raw.get(self._TYPED_FIELDS[key])
+        if isinstance(typed, bool):
             return BooleanText(value, typed)
-        return super()._shaped(key, value)
+        # A question without a type stores a function's `False` as this text.
+        return BooleanText(value, value == "true") if value in ("true", "false") else value
 
 
 class OutcomeModel(AnswerModel, ResultModel):
