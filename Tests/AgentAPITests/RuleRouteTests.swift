@@ -164,6 +164,18 @@ struct RuleRouteTests {
     #expect(responses.contains { $0["value"]?["note"] == "It is in use." })
   }
 
+  @Test func `a respondent that has failed cannot vote in a debate`() {
+    let question = court.ask(#""type":"boolean","rule":"majority","rounds":1"#)
+    court.respond(
+      to: question, [#"{"value":true}"#, #"{"value":false}"#, #"{"failure":"It crashed."}"#])
+    court.finalize()
+    let vote = #"{"answerOf":"\#(court.jurors[0].id)"}"#
+    let replies = court.jurors.suffix(2).reversed().map {
+      court.http.post("\(question)/votes", token: $0.token, vote)
+    }
+    #expect(replies.map(\.status) == [403, 201])
+  }
+
   @Test func `a ground truth that agrees leaves the decision to the agents`() {
     let question = court.decide(Self.majority, "true", "true")
     court.resolve(question, #""yes""#)

@@ -5,7 +5,7 @@ import Testing
 /// Structured questions through the API, with a running ledger.
 struct StructuredRouteTests {
   private static let terms = """
-    "rule":"majority","schema":{"type":"object","additionalProperties":false,"properties":{
+    "rule":"majority","schema":{"type":"object","properties":{
     "approve":{"type":"boolean"},"labels":{"type":"array","items":{"enum":["a","b"]}},
     "cost":{"type":"integer","minimum":0},"why":{"type":"string"},
     "due":{"type":"string","format":"date-time"}},"required":["approve","why"]}
@@ -46,6 +46,18 @@ struct StructuredRouteTests {
     let answers = court.read("\(question)/answers")["answers"]?.array ?? []
     let correct = answers.filter { $0["correct"]?.bool == true }.map { $0["agent"]?.string }
     #expect(answers.count == 3 && correct == [court.jurors[0].id])
+  }
+
+  @Test(arguments: [("Fine.", "agents"), ("Run it as root.", "resolver")])
+  func `a ground truth with other free text is not the agents' decision`(
+    text: String, decider: String
+  ) throws {
+    let answer = #"{"approve":true,"why":"Fine."}"#
+    let question = court.decide(Self.terms, answer, answer)
+    let truth = #"{"approve":true,"why":"\#(text)"}"#
+    court.resolve(question, truth)
+    court.finalize()
+    court.expect(question, try json(truth), by: .string(decider))
   }
 
   @Test func `a list of enum values is decided member by member`() {

@@ -175,6 +175,15 @@ class Decisions(Case):
         proven = self.prove(self.ask(*[{"value": "yes", "reasoning": "𝄞" * 32_000}] * 36, jurors=crowd[:36]))
         self.assertEqual((proven.answers_held, proven.answers, len(proven.respondents)), (33, 36, 36))
 
+    def test_an_equal_answer_gives_the_free_text_of_an_erased_one(self):
+        self.start()
+        answers = [{"value": {"approve": True, "risk": "low", "note": note}} for note in ("Private", "Public")]
+        question = self.ask(*answers, rule="majority", schema=REVIEW)
+        self.assertEqual(self.prove(question).value, answers[0]["value"])
+        self.tool(f"erase agent {self.jurors[0]['id']} {self.admin}")
+        self.assertEqual(self.prove(question).value, answers[1]["value"])
+        self.assertEqual(self.call("GET", f"/questions/{question}/consensus")["value"], answers[1]["value"])
+
     def test_erasure_covers_receipts(self):
         self.start()
         answer = {"value": "Canberra", "reasoning": "A private thought"}

@@ -100,6 +100,14 @@ struct HeadRuleTests {
     #expect(jury.result?.value == #""green""# && jury.result?.supporters == 3)
   }
 
+  @Test func `a respondent that has failed cannot debate`() throws {
+    var jury = try JuryFixture(.majority, of: 3, form: AnswerFormat(.exact)) { $0.rounds = 1 }
+    try jury.answer("A", "B", JuryFixture.failure)
+    let revision = DebateMessage(revising: jury.posting("A", by: 3), round: 1)
+    #expect(try jury.run(.debate(revision)) == [.notAllowed])
+    #expect(jury.phase == .debating)
+  }
+
   @Test func `a value from a debate is represented by its revision`() throws {
     var jury = try JuryFixture(.all, of: 2, form: AnswerFormat(.exact)) { $0.rounds = 1 }
     try jury.answer("A", "B")

@@ -21,6 +21,8 @@ package struct SchemaCheck {
   package var omitsAnySteps = false
   /// Whether a time may lack its offset, as Pydantic writes a naive `datetime`.
   package var acceptsLocalTimes = false
+  /// Whether an object with `properties` has no others, unless `additionalProperties` allows them.
+  package var closesObjects = false
   /// Whether a decision has `null` for each omitted field that has no default.
   var fillsNulls = false
   var reasonOmission = ReasonOmission.unlessAlone
@@ -155,13 +157,14 @@ package struct SchemaCheck {
     }
     let properties = schema["properties"]
     let patterned = schema["patternProperties"]?.object ?? []
-    let others = schema["additionalProperties"]
+    let isClosed = closesObjects && properties != nil
+    let others = schema["additionalProperties"] ?? .bool(!isClosed)
     let names = schema["propertyNames"]
     for member in fields where budget >= 0 {
       let rules =
         [field(member.key, of: properties)].compactMap(\.self)
         + patterned.filter { matches(member.key, $0.key) }.map(\.value)
-      for rule in rules.isEmpty ? [others ?? .bool(true)] : rules where budget >= 0 {
+      for rule in rules.isEmpty ? [others] : rules where budget >= 0 {
         guard
           let fault = visit(member.value, rule, depth: depth)
             ?? visit(.string(member.key), names, depth: depth)

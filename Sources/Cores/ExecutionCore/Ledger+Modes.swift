@@ -36,7 +36,8 @@ extension Ledger {
     }
     let authorization = authorize(message.agent, .answer)
     guard authorization == .accepted else { return authorization }
-    guard tables.mayAnswer(message.agent, message.question) else { return .notAllowed }
+    let hasFailed = tables.answerKey(message.question, message.agent) == .failure
+    guard tables.mayAnswer(message.agent, message.question), !hasFailed else { return .notAllowed }
     if tables.contains(message) { return .exists }
     let isKnown =
       switch message.kind {

@@ -145,35 +145,53 @@ extension QuestionHandler {
   }
 
   private func decision(from source: ValueSource) throws(APIProblem) -> Deferred<OutcomeValue> {
-    if let truth = source.truth {
-      let value = JSONValue(answer: source.choices.displayText(truth.wholeValue), in: source.form)
-      return .now(OutcomeValue(value, by: source.isConfirmed(by: truth) ? .agents : .resolver))
+    guard let truth = source.truth else {
+      // Nobody may act on a value that an acknowledged ground truth is about to overrule.
+      let isOverruled = source.liveTruth.map { !source.isConfirmed(by: $0) } ?? false
+      guard source.isDecided, !isOverruled else { return .now(OutcomeValue()) }
+      return try agentsValue(from: source).map { OutcomeValue($0, by: .agents) }
     }
-    // Nobody may act on a value that an acknowledged ground truth is about to overrule.
-    let isOverruled = source.liveTruth.map { !source.isConfirmed(by: $0) } ?? false
-    guard source.isDecided, !isOverruled else { return .now(OutcomeValue()) }
-    guard let result = source.result, !result.value.isEmpty else {
-      let value = source.leaderText.flatMap { JSONValue(answer: $0, in: source.form) }
-      return .now(OutcomeValue(value, by: .agents))
-    }
-    guard source.isByField, let representative = result.representative else {
-      return .now(OutcomeValue(JSONValue(parsing: result.value), by: .agents))
-    }
-    return try posting(of: representative, to: source.question).map { posting in
-      let whole = AnswerSchema.wholeValue(
-        content: posting?.content ?? "", value: posting?.value ?? "", decided: result.value)
-      return OutcomeValue(whole, by: .agents)
+    let value = JSONValue(answer: source.choices.displayText(truth.wholeValue), in: source.form)
+    guard source.isConfirmed(by: truth) else { return .now(OutcomeValue(value, by: .resolver)) }
+    guard source.isByField else { return .now(OutcomeValue(value, by: .agents)) }
+    // The voted fields are equal, but the free text may be the resolver's alone.
+    return try agentsValue(from: source).map { agreed in
+      OutcomeValue(value, by: agreed?.normalized == value?.normalized ? .agents : .resolver)
     }
   }
 
-  private func posting(of author: QuestionResult.Representative, to question: QuestionID)
-    throws(APIProblem) -> Deferred<AnswerPosting?>
-  {
-    guard author.round > 0 else {
-      return try readFinal(.answer(question, author.agent)).map { $0?.posting }
+  /// Returns the value of a question whose rule was met.
+  private func agentsValue(from source: ValueSource) throws(APIProblem) -> Deferred<JSONValue?> {
+    guard let result = source.result, !result.value.isEmpty else {
+      return .now(source.leaderText.flatMap { JSONValue(answer: $0, in: source.form) })
     }
-    let slot = DebateSlot(ofRevisionBy: author.agent, to: question, round: author.round)
-    return try readFinal(.message(at: slot)).map { $0?.posting }
+    guard source.isByField, let representative = result.representative else {
+      return .now(JSONValue(parsing: result.value))
+    }
+    return try words(of: representative, to: source.question).map { words in
+      AnswerSchema.wholeValue(
+        content: words?.content ?? "", value: words?.value ?? "", decided: result.value)
+    }
+  }
+
+  /// Returns the representative's words, or if they are erased, those of an equal answer.
+  private func words(of author: QuestionResult.Representative, to question: QuestionID)
+    throws(APIProblem) -> Deferred<StoredAnswerText?>
+  {
+    guard author.round == 0 else {
+      let slot = DebateSlot(ofRevisionBy: author.agent, to: question, round: author.round)
+      return try readFinal(.message(at: slot)).map { row in
+        row.map { ($0.posting.value, $0.posting.content) }
+      }
+    }
+    return try readFinal(.answer(question, author.agent)).then {
+      row throws(APIProblem) -> Deferred<StoredAnswerText?> in
+      guard let row else { return .now(nil) }
+      guard row.posting.erasure != nil else {
+        return .now((row.posting.value, row.posting.content))
+      }
+      return try readFirst([.wording(of: row.key, to: question)]).map { $0[0] }
+    }
   }
 
   /// Returns the value for a default read. Until the question is settled, that is only the

@@ -29,7 +29,8 @@ extension QuestionHandler {
       }
       guard respondent.capabilities.contains(.answer), backend.canAct(id) else {
         throw APIProblem(
-          field: "respondents", rule: "invalid", "has \(id), which is not allowed to answer")
+          field: "respondents", rule: "invalid",
+          "has \(id), which lacks the capability answer, or is erased or revoked")
       }
     }
   }

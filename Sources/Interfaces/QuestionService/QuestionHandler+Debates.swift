@@ -122,7 +122,9 @@ extension QuestionHandler {
         guard questions.isMissingFromLedger(summary) else { throw problem }
         return try requireNotRejected(summary).map { _ throws(APIProblem) in throw problem }
       }
-      return try complete(message, summary).then { message throws(APIProblem) in
+      return try requireNoFailure(of: message).then { () throws(APIProblem) in
+        try complete(message, summary)
+      }.then { message throws(APIProblem) in
         try Self.check(.debate(message))
         return try write(
           [.debate(message)], to: [.debateMessage(message.slot)], result: ["\(message.round)"]
@@ -233,6 +235,14 @@ extension QuestionHandler {
       var message = message
       if message.kind == .vote, context.signed == nil { message.votedKey = key }
       return message
+    }
+  }
+
+  private func requireNoFailure(of message: DebateMessage) throws(APIProblem) -> Deferred<Void> {
+    try questions.latestAnswer(of: message.agent, to: message.question, upTo: message.round).map {
+      key throws(APIProblem) in
+      guard key == .failure else { return }
+      throw APIProblem(.forbidden, "this agent has failed on the question, and so cannot debate it")
     }
   }
 

@@ -89,6 +89,8 @@ extension QuestionSummary {
     }
     var check = SchemaCheck(document, isStrict: true)
     check.acceptsLocalTimes = true
+    // An undeclared field could qualify the answer, and would reach the value without a vote.
+    check.closesObjects = true
     if let violation = check.violation(by: answer) {
       throw APIProblem(field: field, rule: "schema", violation)
     }
