@@ -82,6 +82,7 @@ try:
     tutorial()
     run("swarmoracle", "cluster", "up", "4", "--detach")
     python("README.md", "False by agents")
+    assert "drop the table users" in run("swarmoracle", "verify-proof", "drop-users.json", "--genesis", "genesis.json")
     python("docs/memory.md", "PostgreSQL 15", count=2)
     python("docs/clients.md", "Canberra", count=1)
     python("docs/export.md", "outcomes")

@@ -99,6 +99,8 @@ def test_the_guides_own_runs(reader):
     approved, refused, receipt = reader.shell(reader.first_runs).split("\n", 2)
     assert approved == "running: add an index to users", approved
     assert refused.startswith("refused:") and refused.count(": False") >= 2, refused
+    assert "False (Dropping a table destroys its data.)" in refused, refused
+    assert re.findall(rf"\b(?:{'|'.join(JURORS)})\b", refused) == [*JURORS], refused
     assert "May the agent drop the table users?" in receipt, receipt
 
 

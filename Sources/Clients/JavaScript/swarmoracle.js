@@ -415,6 +415,7 @@ export class SwarmOracle {
       signer: () => this.#signer(),
       wait: (questionId, options) => this.#outcome(questionId, options),
       noDecision: (message, members) => new SwarmOracleError("no-decision", message, members),
+      closed: (message, cause) => new SwarmOracleError("closed", message, { cause }),
       digest: sha256,
       agentOf: async (respondent) => {
         const client = servingClients.get(respondent) ?? respondent;

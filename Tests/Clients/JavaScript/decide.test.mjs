@@ -85,6 +85,34 @@ describe("decide", { concurrency: true }, () => {
     await assert.rejects(closed.decide({ review: true }), { kind: "closed" });
   });
 
+  test("sends the same request whatever the order of its options and metadata", async (t) => {
+    const { decide, sent } = await jury(t, { consensus: [decided(true)] });
+    await decide({ key: "k", unit: "m", metadata: { a: new Date(0), b: [{ c: 1, d: null }] } });
+    await decide({ metadata: { b: [{ d: null, c: 1 }], a: new Date(0) }, unit: "m", key: "k" });
+    const [first, second] = sent("questions").map(({ body }) => JSON.stringify(body));
+    assert.equal(first, second);
+    assert.match(first, /"a":"1970/);
+  });
+
+  test("states the timeout, the estimate, and the responses in the caller's order", async (t) => {
+    const responses = [
+      { agent: ada, name: "ada", kind: "value", value: 41, reasoning: "Counted." },
+      { agent: ben, name: "ben", kind: "none" },
+    ];
+    const late = { ...undecided, endsAt: "2000-01-01T00:00:00.000Z", numeric: { estimate: 41 } };
+    const { decide } = await jury(t, { consensus: [late, undecided], responses: [{ responses }] });
+    const message = /timeout of 60 ms; the estimate is 41.*tolerance.*\(ben did not answer; ada: 41 \(Counted.\)\)/;
+    await assert.rejects(decide({ type: Number, timeout: 60 }, ["ben", "ada"]), { message });
+    await assert.rejects(decide({}), { message: /was not met \(ada/ });
+  });
+
+  test("says to fetch the receipt before the client is closed", async (t) => {
+    const { client, decide } = await jury(t, { consensus: [decided(true)] });
+    const { receipt } = await decide({});
+    client.close();
+    await assert.rejects(receipt.document(), { kind: "closed", message: /fetch it first/ });
+  });
+
   test("asks nothing if an argument is wrong", async (t) => {
     const { decide, sent } = await jury(t, {});
     await assert.rejects(decide({}, ["dan"]), /no agent is named dan/);
@@ -96,6 +124,7 @@ describe("decide", { concurrency: true }, () => {
     await assert.rejects(decide({ deadlineSeconds: 1 }), /no option "deadlineSeconds"/);
     await assert.rejects(decide({ timeout: 0 }), /timeout/);
     await assert.rejects(decide({ type: Date }), /type must be/);
+    await assert.rejects(decide({ type: { LOW: "low" } }), /pass an array/);
     assert.deepEqual(sent("questions"), []);
   });
 });

@@ -7,7 +7,7 @@ import enum
 import json
 import unittest
 from collections import defaultdict
-from typing import Literal
+from typing import Annotated, Literal
 from unittest import mock
 from urllib.parse import urlsplit
 
@@ -195,6 +195,141 @@ class Decisions(Case):
             with self.subTest(words):
                 self.assertRaisesRegex(error, words, self.decide, **options)
         self.assertEqual(self.node.sent("/questions"), [])
+
+
+class Repetition(Case):
+    def test_the_request_does_not_depend_on_the_order_of_sets_dicts_and_options(self):
+        # These integers collide, so their order in a set is that of insertion.
+        first = {"choices": {0, 8}, "metadata": {"a": 1, "b": [{"c": 1, "d": 2}]}, "unit": "m"}
+        second = {"unit": "m", "metadata": {"b": [{"d": 2, "c": 1}], "a": 1}, "choices": set([8, 0])}
+        bodies = set()
+        for options in first, second:
+            self.decide(decided(0, "0"), key="k", review=True, tags=set("fedcba"), **options)
+            bodies.add(json.dumps(self.asked()))
+        self.assertEqual(len(bodies), 1, bodies)
+        self.assertEqual(self.asked()["tags"], [*"abcdef", "review"])
+
+
+class Messages(Case):
+    def test_responses_are_in_the_callers_order_with_their_reasoning(self):
+        self.node.scripts["responses"] = [{"responses": [
+            {"agent": IDS["ada"], "name": "ada", "kind": "value", "value": False, "reasoning": "Risky."},
+            {"agent": IDS["ben"], "name": "ben", "kind": "value", "value": False},
+        ]}]
+        decision = self.decide(decided(False), jurors=[IDS["ben"].upper(), "ada"])
+        self.assertEqual([*map(str, decision.responses)], ["ben: False", "ada: False (Risky.)"])
+
+    def test_no_decision_states_the_timeout_only_after_the_deadline(self):
+        self.node.scripts["responses"] = [{"responses": [{"agent": "a", "name": "ada", "kind": "none"}]}]
+        self.assertRaisesRegex(NoDecision, "not met within the timeout of 5 s", self.decide, UNDECIDED, timeout=5)
+        early = UNDECIDED | {"endsAt": "2999-01-01T00:00:00.000Z"}
+        self.assertRaisesRegex(NoDecision, "not met .ada", self.decide, early)
+
+    def test_no_decision_on_a_number_gives_the_estimate(self):
+        outcome = UNDECIDED | {"numeric": {"estimate": 41.5}}
+        self.assertRaisesRegex(NoDecision, "estimate is 41.5.*tolerance", self.decide, outcome, type=float)
+
+    def test_a_receipt_must_be_fetched_before_the_client_is_closed(self):
+        async def main():
+            async with AsyncSwarmOracle(self.node.url) as swarm:
+                decision = await swarm.decide("May it?", ["ada"])
+            await decision.receipt.fetch()
+
+        decision = self.decide(decided(True))
+        self.swarm.close()
+        self.assertRaisesRegex(swarmoracle.ClientClosed, "fetch it first", lambda: decision.receipt.document)
+        self.assertRaisesRegex(swarmoracle.ClientClosed, "fetch it first", asyncio.run, main())
+
+    def test_a_missing_timeout_and_an_unresolved_annotation_are_explained(self):
+        local = dataclasses.make_dataclass("Local", [("risk", "LocalRisk")])
+        self.assertRaisesRegex(TypeError, "Local cannot be resolved.*LocalRisk.*top level", self.decide, type=local)
+        self.assertRaisesRegex(TypeError, "number of seconds, not None", self.decide, timeout=None)
+
+
+def model(field, annotation=bool, **config):
+    return pydantic.create_model("M", __config__=pydantic.ConfigDict(**config), ok=(annotation, field))
+
+
+def answer(value):
+    return swarmoracle._work.body_of(value, is_structured=True)["value"]
+
+
+class Models(Case):
+    def check(self, value, expected):
+        answer_type = AnswerType(type(value), None)
+        self.assertEqual(answer(value), expected)
+        self.assertLessEqual(expected.keys(), answer_type.terms["schema"]["properties"].keys())
+        self.assertEqual(answer_type.value(expected, None), value)
+
+    def test_a_model_is_sent_with_the_names_of_its_schema(self):
+        choices = pydantic.AliasChoices(pydantic.AliasPath("a", 0), "isOk", "fine")
+        generator = pydantic.AliasGenerator(validation_alias=str.upper, serialization_alias=str.title)
+        for name, kind in [
+            ("ok", model(pydantic.Field(True, serialization_alias="isOk"))),
+            ("isOk", model(pydantic.Field(True, validation_alias="isOk"))),
+            ("isOk", model(pydantic.Field(True, validation_alias=choices))),
+            ("OK", model(True, alias_generator=generator)),
+            ("ok", model(True, Annotated[bool, pydantic.PlainSerializer(lambda ok: not ok)])),
+        ]:
+            with self.subTest(kind.model_fields):
+                self.check(kind(**{name: False}), {name: False})
+                self.check(model(..., list[kind])(ok=[{name: False}]), {"ok": [{name: False}]})
+                outer = dataclasses.make_dataclass("Outer", [("inner", kind)])
+                self.check(outer(kind(**{name: False})), {"inner": {name: False}})
+
+    def test_a_pydantic_dataclass_is_a_model(self):
+        @pydantic.dataclasses.dataclass
+        class Record:
+            ok: bool = pydantic.Field(True, validation_alias="isOk")
+
+        self.check(Record(isOk=False), {"isOk": False})
+
+    def test_computed_and_excluded_fields_are_not_sent(self):
+        class Computed(pydantic.BaseModel):
+            ok: bool
+            note: str = pydantic.Field("", exclude=True)
+
+            @pydantic.computed_field
+            def bad(self) -> bool:
+                return not self.ok
+
+        self.check(Computed(ok=False), {"ok": False})
+
+    def test_a_field_that_needs_its_serializer_gets_it(self):
+        self.check(model(..., pydantic.Base64Str)(ok="bm8="), {"ok": "bm8="})
+
+    def test_a_model_that_would_come_back_changed_is_an_error(self):
+        for value in [
+            model(pydantic.Field(True, exclude=True))(ok=False),
+            model(..., Annotated[int, pydantic.AfterValidator(lambda number: number * 2)])(ok=1),
+            model(..., pydantic.SecretStr)(ok="secret"),
+        ]:
+            self.assertRaisesRegex(ValueError, "the field ok would change", answer, value)
+        by_path = model(pydantic.Field(True, validation_alias=pydantic.AliasPath("a", 0)))
+        self.assertRaisesRegex(TypeError, "AliasPath", self.decide, type=model(..., by_path))
+
+    def test_a_ground_truth_has_the_schemas_names_and_metadata_is_serialized(self):
+        value = model(pydantic.Field(True, serialization_alias="isOk"))(ok=False)
+        self.node.scripts["resolve"] = self.node.scripts["resolution"] = [{}]
+        self.swarm.questions.resolve("q", value)
+        self.assertEqual(self.node.requests[-1]["body"], {"value": {"ok": False}})
+        self.decide(decided(True), metadata=value)
+        self.assertEqual(self.asked()["metadata"], {"isOk": False})
+
+    def test_a_dataclasss_defaults_are_in_its_schema(self):
+        @dataclasses.dataclass
+        class Defaults:
+            ok: bool = True
+            risk: Risk | None = Risk.HIGH
+            labels: set[Risk] = dataclasses.field(default_factory=set)
+            note: str | None = None
+            limit: float = float("inf")
+            fresh: Risk | None = dataclasses.field(default_factory=lambda: Risk.LOW)
+
+        schema = AnswerType(Defaults, None).terms["schema"]
+        defaults = {name: field["default"] for name, field in schema["properties"].items() if "default" in field}
+        self.assertEqual(defaults, {"ok": True, "risk": "high", "labels": []})
+        self.assertEqual(schema["required"], ["limit", "fresh"])
 
 
 class Types(Case):

@@ -10,6 +10,7 @@
  * @property {(name: string) => boolean} isID */
 
 const idPrefixMin = 8;
+const schemaKeywords = ["type", "properties", "items", "enum", "const", "$ref", "allOf", "anyOf", "oneOf"];
 /** @type {Map<unknown, string>} */
 const apiTypes = new Map().set(Boolean, "boolean").set(Number, "decimal").set(String, "short");
 
@@ -23,8 +24,11 @@ export function termsOf(type, choices) {
   // With choices, the node infers how texts compare.
   if (type == null || (type === String && choices != null)) return { choices };
   if (typeof type === "string" || apiTypes.has(type)) return { type: apiTypes.get(type) ?? type, choices };
-  const isSchema = [Object.prototype, null].includes(Object.getPrototypeOf(type));
-  if (isSchema) return { schema: type, choices };
+  const isPlainObject = [Object.prototype, null].includes(Object.getPrototypeOf(type));
+  if (isPlainObject) {
+    if (schemaKeywords.some((keyword) => keyword in Object(type))) return { schema: type, choices };
+    throw new TypeError("type is not a JSON Schema; for an enumeration, pass an array, such as Object.values(type)");
+  }
   throw new TypeError("type must be Boolean, Number, String, an API type's name, an array of choices or a JSON Schema");
 }
 

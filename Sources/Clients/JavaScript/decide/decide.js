@@ -11,6 +11,7 @@ export { askOptions } from "./asking.js";
 /** @typedef {import("./asking.js").Caller & {
  *   wait: (questionId: string, options: Fields) => Promise<Fields>,
  *   noDecision: (message: string, members: Fields) => Error,
+ *   closed: (message: string, cause: Error) => Error,
  *   signer: () => Promise<string | undefined>,
  *   digest: (text: string) => Promise<string>,
  * }} Caller */
@@ -36,6 +37,10 @@ export class Deciding {
   /** @type {Fields} */
   #fields;
   #questionId = "";
+  #beganAt = Date.now();
+  /** The canonical IDs of the jurors, in the caller's order.
+   * @type {string[]} */
+  #jurors = [];
   /** The Unix time at which a transient error is thrown. */
   #givesUpAt = Infinity;
 
@@ -57,7 +62,9 @@ export class Deciding {
     this.#timeout = timeout;
     const allTags = review ? [...new Set([...(tags ?? []), reviewTag])] : tags;
     const terms = termsOf(type ?? (choices == null ? Boolean : undefined), choices);
-    this.#fields = { ...others, ...terms, rule: rule ?? "majority", tags: allTags };
+    // A repeated request must be the same, however the caller has built its objects.
+    if (others.metadata != null) others.metadata = withSortedKeys(others.metadata);
+    this.#fields = { ...Object.fromEntries(sortedEntries(others)), ...terms, rule: rule ?? "majority", tags: allTags };
   }
 
   /** @param {string} text @param {unknown} jurors */
@@ -74,9 +81,11 @@ export class Deciding {
   async #ask(text, jurors) {
     const { client, signer, digest } = this.#caller;
     const signal = this.#signal;
-    const respondents = (await idsOf(this.#caller, jurors, { signal })).sort();
+    const ids = await idsOf(this.#caller, jurors, { signal });
+    this.#jurors = ids.map(canonicalID);
+    const respondents = ids.sort();
     if (respondents.length === 0) throw new RangeError("decide needs at least one juror");
-    const distinct = new Set(respondents.map((id) => id.toLowerCase().replaceAll("-", "")));
+    const distinct = new Set(this.#jurors);
     if (distinct.size < respondents.length) throw new RangeError("the list of agents names an agent twice");
     /** @type {Fields} */
     const fields = { ...this.#fields, respondents };
@@ -145,7 +154,8 @@ export class Deciding {
       const { choice, ...response } = listed;
       responses.push({ ...response, value: listed.kind === "value" ? this.#typed(listed.value, choice) : undefined });
     }
-    return responses;
+    const position = (/** @type {Fields} */ { agent }) => this.#jurors.indexOf(canonicalID(String(agent)));
+    return responses.sort((first, second) => position(first) - position(second));
   }
 
   /** Returns the caller's own choice for a typed JSON value, or undefined if there is none.
@@ -160,7 +170,7 @@ export class Deciding {
 
   /** @param {Fields} outcome @param {Fields[]} responses */
   #decision(outcome, responses) {
-    const { client, noDecision } = this.#caller;
+    const { client, closed, noDecision } = this.#caller;
     const { decidedBy } = outcome;
     const questionId = this.#questionId;
     const undecided = (/** @type {string} */ cause) => {
@@ -171,15 +181,22 @@ export class Deciding {
       throw undecided("its value is a ground truth, which counts only with { review: true }");
     }
     if (!["agents", "resolver"].includes(decidedBy)) {
-      throw undecided(outcome.refusedBecause ?? `the rule "${this.#fields.rule}" was not met`);
+      throw undecided(outcome.refusedBecause ?? this.#unmetRule(outcome, responses));
     }
     const value = outcome.value == null ? undefined : this.#typed(outcome.value, outcome.answer);
     if (value === undefined) throw undecided("its value cannot be read");
     const review = (decidedBy === "resolver" && outcome.resolution) || {};
-    const receipt = DecisionReceipt.lazy(() => {
+    const receipt = DecisionReceipt.lazy(async () => {
       const fetch = () => client.questions.receipt(questionId, { format: "decision" });
-      // The validators may first have to certify a block.
-      return persist(fetch, "fetching a receipt", new AbortController().signal, Date.now() + receiptMilliseconds);
+      const deadline = Date.now() + receiptMilliseconds;
+      try {
+        // The validators may first have to certify a block.
+        return await persist(fetch, "fetching a receipt", new AbortController().signal, deadline);
+      } catch (/** @type {any} */ error) {
+        if (error?.kind !== "closed") throw error;
+        const advice = "fetch it first, for example with save()";
+        throw closed(`the client was closed before the receipt was fetched; ${advice}`, error);
+      }
     });
     return {
       value, decidedBy, questionId, responses, receipt,
@@ -189,11 +206,45 @@ export class Deciding {
       reason: review.reason ?? undefined,
     };
   }
+
+  /** @param {Fields} outcome @param {Fields[]} responses */
+  #unmetRule(outcome, responses) {
+    let cause = `the rule "${this.#fields.rule}" was not met`;
+    const isMissingAnswers = responses.some(({ kind }) => kind === "none");
+    // The node's clock may be ahead, and a repeated call may have begun after the deadline.
+    const isOver = Date.now() >= Date.parse(outcome.endsAt) || Date.now() >= this.#beganAt + this.#timeout;
+    if (isMissingAnswers && isOver) cause += ` within the timeout of ${this.#timeout} ms`;
+    const estimate = outcome.numeric?.estimate;
+    if (estimate != null) cause += `; the estimate is ${estimate}, and \`tolerance\` makes near numbers agree`;
+    return cause;
+  }
+}
+
+/** @param {string} id */
+function canonicalID(id) {
+  return id.toLowerCase().replaceAll("-", "");
+}
+
+/** @param {Fields} object */
+function sortedEntries(object) {
+  return Object.entries(object).sort(([first], [second]) => (first < second ? -1 : 1));
+}
+
+/** Returns a copy whose JSON does not depend on the order in which its objects were built.
+ * @param {any} value @returns {unknown} */
+function withSortedKeys(value) {
+  if (Array.isArray(value)) return value.map(withSortedKeys);
+  const isRecord = Object.prototype.toString.call(value) === "[object Object]" && typeof value.toJSON !== "function";
+  if (!isRecord) return value;
+  return Object.fromEntries(sortedEntries(value).map(([name, member]) => [name, withSortedKeys(member)]));
 }
 
 /** @param {Fields} response */
-function summaryOf({ agent, name = agent, kind, value, text, reason, error }) {
-  if (kind === "value") return `${name}: ${value === undefined ? text : JSON.stringify(value)}`;
+function summaryOf({ agent, name = agent, kind, value, text, reasoning, reason, error }) {
+  if (kind === "value") {
+    const vote = `${name}: ${value === undefined ? text : JSON.stringify(value)}`;
+    return reasoning ? `${vote} (${reasoning})` : vote;
+  }
   if (kind === "pass") return reason ? `${name} passed: ${reason}` : `${name} passed`;
   return kind === "failure" ? `${name} failed: ${error}` : `${name} did not answer`;
 }

@@ -11,12 +11,14 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, Literal, NamedTuple, get_args, get_origin
 
 from ._model import BooleanText
+from ._models import is_model, model_schema, read_model
 from ._values import plain, text_of
 
 Schema = dict[str, Any]
 
 _API_TYPES = {bool: "boolean", int: "integer", float: "decimal", str: "short"}
 _SCHEMA_TYPES = {bool: "boolean", int: "integer", float: "number", str: "string", types.NoneType: "null"}
+_EMPTY_FACTORIES = (list, set, frozenset, tuple, str)
 
 
 class AnswerType:
@@ -46,6 +48,9 @@ class AnswerType:
         if isinstance(choices, str):
             raise TypeError("choices must be a list, not a string")
         listed = [] if choices is None else list(choices)
+        if isinstance(choices, set | frozenset):
+            # The order of a set differs between processes, and a repeated request must be the same.
+            listed.sort(key=_text)
         self._choices = {_text(choice): choice for choice in listed}
         if choices is not None:
             self.terms["choices"] = listed
@@ -101,7 +106,7 @@ class _Schemas:
             [present] = [argument for argument in arguments if argument is not types.NoneType]
             schema, read = self._shape(present, path)
             return _Shape({"anyOf": [schema, {"type": "null"}]}, lambda value: None if value is None else read(value))
-        if is_class and hasattr(annotation, "model_json_schema"):
+        if is_model(annotation):
             return self._model(annotation, path)
         if is_class and dataclasses.is_dataclass(annotation):
             return self._dataclass(annotation, path)
@@ -111,27 +116,33 @@ class _Schemas:
         )
 
     def _model(self, model: Any, path: str) -> _Shape:
-        schema = dict(model.model_json_schema())
+        schema = model_schema(model)
         # References start at the root of the whole schema.
         for name, definition in schema.pop("$defs", {}).items():
             if self._definitions.setdefault(name, definition) != definition:
                 raise TypeError(f"{path} uses a second type that is named {name}; rename one of them")
-        # A strict model accepts an enumeration's value only from JSON text.
-        return _Shape(schema, lambda value: model.model_validate_json(json.dumps(value)))
+        return _Shape(schema, lambda value: read_model(model, value))
 
     def _dataclass(self, record: Any, path: str) -> _Shape:
         if record in self._enclosing:
             raise TypeError(f"{path} contains itself, and a schema cannot be recursive")
-        hints = typing.get_type_hints(record)
+        try:
+            hints = typing.get_type_hints(record)
+        except NameError as error:
+            raise TypeError(
+                f"an annotation of {record.__name__} cannot be resolved: {error}; define that type at the top level of"
+                " the module, or annotate with the type itself and not with a string"
+            ) from error
         fields = dataclasses.fields(record)
         self._enclosing.append(record)
         shapes = {field.name: self._shape(hints[field.name], f"{record.__name__}.{field.name}") for field in fields}
         self._enclosing.pop()
         arguments = [field.name for field in fields if field.init]
+        defaults = {field.name: _default(field) for field in fields}
         schema = {
             "type": "object",
-            "properties": {name: shape.schema for name, shape in shapes.items()},
-            "required": [field.name for field in fields if field.init and not _has_default(field)],
+            "properties": {name: shape.schema | (defaults[name] or {}) for name, shape in shapes.items()},
+            "required": [name for name in arguments if defaults[name] is None],
             "additionalProperties": False,
         }
 
@@ -148,8 +159,20 @@ def _members(annotation: object) -> list[Any] | None:
     return list(get_args(annotation)) if get_origin(annotation) is Literal else None
 
 
-def _has_default(field: dataclasses.Field[Any]) -> bool:
-    return field.default is not dataclasses.MISSING or field.default_factory is not dataclasses.MISSING
+def _default(field: dataclasses.Field[Any]) -> Schema | None:
+    """Returns the keywords that state a field's default, or `None` if a schema cannot, so that it is required."""
+    factory: Any = field.default_factory
+    # Another factory may return a new value each time, and a repeated request must be the same.
+    default = factory() if factory in _EMPTY_FACTORIES else field.default
+    if default is dataclasses.MISSING:
+        return None
+    if default is None:
+        # An omitted field is null anyway, if it may be.
+        return {}
+    try:
+        return {"default": json.loads(json.dumps(plain(default, is_answer=True), allow_nan=False))}
+    except (TypeError, ValueError):
+        return None
 
 
 def _text(choice: object) -> str:

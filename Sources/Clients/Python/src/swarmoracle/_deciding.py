@@ -18,9 +18,9 @@ from ._failover import LOG as PACKAGE_LOG
 from ._generated import TentativeOutcome
 from ._model import part
 from ._outcome import Wait
-from ._respondents import Blocking, Respondent, check_distinct, ids_of
+from ._respondents import Blocking, Respondent, canonical_id, check_distinct, ids_of
 from ._steps import Pause, Request, each_item
-from ._values import plain
+from ._values import plain, with_sorted_keys
 from ._work import Failure, backoff
 
 T = TypeVar("T")
@@ -61,19 +61,32 @@ class Deciding:
         self._type = AnswerType(bool if is_untyped else annotation, choices)
         self._key: str | None = fields.pop("key", None)
         self._has_review = fields.pop("review", False)
-        self._timeout = float(fields.pop("timeout", TIMEOUT_SECONDS))
+        timeout = fields.pop("timeout", TIMEOUT_SECONDS)
+        try:
+            self._timeout = float(timeout)
+        except (TypeError, ValueError):
+            raise TypeError(
+                f"timeout must be a number of seconds, not {timeout!r}; omit it for {TIMEOUT_SECONDS:g} s"
+            ) from None
         if not 0 < self._timeout < math.inf:
             raise ValueError(f"the timeout must be positive and finite, not {self._timeout} s")
         if not isinstance(self._has_review, bool):
             raise TypeError(f"review must be True or False, not {self._has_review!r}")
         if isinstance(fields.get("tags"), str):
             raise TypeError("tags must be a list, not a string")
+        # A repeated request must be the same, however the caller has built its sets and dicts.
+        for name in ("tags", "metadata"):
+            if name in fields:
+                fields[name] = with_sorted_keys(plain(fields[name], adds_offset=True))
         if self._has_review and REVIEW_TAG not in (fields.get("tags") or []):
             fields["tags"] = [*(fields.get("tags") or []), REVIEW_TAG]
         if fields.get("rule") is None:
             fields["rule"] = "majority"
-        self._fields = fields | self._type.terms | {"text": text}
+        self._fields = dict(sorted(fields.items())) | self._type.terms | {"text": text}
         self._question_id = ""
+        # The position of each juror in the caller's list, by canonical ID.
+        self._positions: dict[str, int] = {}
+        self._began_at = time.time()
         # The Unix time at which a transient error is raised.
         self._gives_up_at = math.inf
 
@@ -94,7 +107,12 @@ class Deciding:
         """Fetches the receipt, for which the validators may first have to certify a block."""
 
         def fetch() -> Procedure[Fields]:
-            document: Fields = yield Request("GET", self._path("receipt"), {"format": "decision"})
+            try:
+                document: Fields = yield Request("GET", self._path("receipt"), {"format": "decision"})
+            except ClientClosed as error:
+                raise ClientClosed(
+                    "the client was closed before the receipt was fetched; fetch it first, for example with save()"
+                ) from error
             return document
 
         end = time.monotonic() + RECEIPT_SECONDS
@@ -111,6 +129,7 @@ class Deciding:
         if not jurors:
             raise ValueError("decide needs at least one juror")
         check_distinct(jurors)
+        self._positions = {canonical_id(juror): position for position, juror in enumerate(jurors)}
         fields = self._fields | {"respondents": sorted(jurors)}
         if signer is not None and self._key is not None:
             # A signed question's ID is a hash that covers its deadline, so another process cannot sign it again.
@@ -144,6 +163,7 @@ class Deciding:
     def _responses(self) -> Procedure[list[Response[Any]]]:
         listed: list[Fields] = []
         yield from each_item(self._path("responses"), {}, listed.append)
+        listed.sort(key=lambda one: self._positions.get(canonical_id(one["agent"]), math.inf))
         return [self._response(one) for one in listed]
 
     def _response(self, listed: Fields) -> Response[Any]:
@@ -169,7 +189,7 @@ class Deciding:
         if decided_by == "resolver" and not self._has_review:
             raise undecided("its value is a ground truth, which counts only with review=True")
         if decided_by not in ("agents", "resolver"):
-            raise undecided(outcome.refused_because or f"the rule {self._fields['rule']!r} was not met")
+            raise undecided(outcome.refused_because or self._unmet_rule(outcome, responses))
         if outcome.raw.get("value") is None:
             raise undecided("its value can no longer be read")
         try:
@@ -183,6 +203,18 @@ class Deciding:
             "estimate": None if outcome.numeric is None else outcome.numeric.estimate, "fields": outcome.fields or [],
             "reviewer": last_review.get("resolver"), "reason": review.get("reason"),
         }
+
+    def _unmet_rule(self, outcome: TentativeOutcome, responses: list[Response[Any]]) -> str:
+        cause = f"the rule {self._fields['rule']!r} was not met"
+        is_missing_answers = any(response.kind == "none" for response in responses)
+        ends_at = outcome.raw.get("endsAt")
+        ended_at = math.inf if ends_at is None else datetime.fromisoformat(ends_at).timestamp()
+        # The node's clock may be ahead, and a repeated call may have begun after the deadline.
+        if is_missing_answers and time.time() >= min(ended_at, self._began_at + self._timeout):
+            cause += f" within the timeout of {self._timeout:g} s"
+        if outcome.numeric is not None and outcome.numeric.estimate is not None:
+            cause += f"; the estimate is {outcome.numeric.estimate}, and `tolerance` makes near numbers agree"
+        return cause
 
 
 def _persist(attempt: Callable[[], Procedure[T]], is_late: Callable[[], bool]) -> Procedure[T]:

@@ -34,7 +34,8 @@ class Response(Generic[T]):
     def __str__(self) -> str:
         match self.kind:
             case "value":
-                return f"{self.name}: {self.text if self.value is None else self.value}"
+                vote = f"{self.name}: {self.text if self.value is None else self.value}"
+                return f"{vote} ({self.reasoning})" if self.reasoning else vote
             case "pass":
                 return f"{self.name} passed" + (f": {self.reason}" if self.reason else "")
             case "failure":

@@ -78,6 +78,10 @@ def ids_of(respondents: Iterable[Respondent]) -> Generator[Request | Blocking, A
     return [ids.get(name, name) for name in given]
 
 
+def canonical_id(agent: str) -> str:
+    return agent.lower().replace("-", "")
+
+
 def check_distinct(ids: Sequence[str]) -> None:
-    if len({agent.lower().replace("-", "") for agent in ids}) < len(ids):
+    if len(set(map(canonical_id, ids))) < len(ids):
         raise ValueError("the list of agents names an agent twice")

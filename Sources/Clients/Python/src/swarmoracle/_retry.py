@@ -376,6 +376,7 @@ class Call:
         if timeout <= 0:
             raise ValueError(f"the timeout must be positive, not {timeout} s")
         self.method = method
+        is_answer = path.startswith("/v1/questions/")
         path = nodes.scoped(path)
         self.path = path + (f"?{urlencode({k: _text(v) for k, v in query.items()})}" if query else "")
         self._nodes = nodes
@@ -387,7 +388,8 @@ class Call:
             # The node could not tell its own one again, if the answer to the first try was lost.
             body = {**body, secret: ("so_admin_" if secret == "adminToken" else "so_") + secrets.token_hex(32)}
         self._body = body
-        self.content = None if body is None else json.dumps(request_body(body), allow_nan=False).encode()
+        members = None if body is None else request_body(body, is_answer=is_answer)
+        self.content = None if members is None else json.dumps(members, allow_nan=False).encode()
         # Without a key a write could be done twice.
         self._is_read = read or method == "GET"
         self._is_repeatable = self._is_read or key is not None

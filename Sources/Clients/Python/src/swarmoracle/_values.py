@@ -11,11 +11,14 @@ import uuid
 from collections.abc import Mapping, Set
 from typing import Any
 
+from ._models import is_model, model_json
 
-def plain(value: Any, *, adds_offset: bool = False) -> Any:
+
+def plain(value: Any, *, adds_offset: bool = False, is_answer: bool = False) -> Any:
     """Converts dates, UUIDs, enumerations, decimals, sets, dataclasses, Pydantic models and NumPy's types to JSON.
 
     adds_offset: Whether a naive `datetime` is marked as local time, which is Python's convention.
+    is_answer: Whether a Pydantic model takes the form of its validation schema, instead of being serialized.
     """
 
     def convert(item: Any) -> Any:
@@ -32,6 +35,8 @@ def plain(value: Any, *, adds_offset: bool = False) -> Any:
             return sorted(map(convert, item), key=text_of)
         if adds_offset and isinstance(item, datetime.datetime) and item.utcoffset() is None:
             return item.astimezone().isoformat()
+        if is_answer and is_model(type(item)):
+            return model_json(item)
         return convert(_simplified(item))
 
     return convert(value)
@@ -42,9 +47,19 @@ def text_of(value: Any) -> str:
     return str(value) if isinstance(value, str) else json.dumps(value)
 
 
-def request_body(body: Mapping[str, Any]) -> dict[str, Any]:
-    """Returns a body as JSON. Its choices may be numbers, as an answer's value may."""
-    members: dict[str, Any] = plain(body, adds_offset=True)
+def with_sorted_keys(value: Any) -> Any:
+    """Returns a JSON value whose text does not depend on the order in which its objects were built."""
+    return json.loads(json.dumps(value, sort_keys=True))
+
+
+def request_body(body: Mapping[str, Any], *, is_answer: bool = False) -> dict[str, Any]:
+    """Returns a body as JSON. Its choices may be numbers, as an answer's value may.
+
+    is_answer: Whether its `value` is an answer or a ground truth.
+    """
+    members = {
+        name: plain(member, adds_offset=True, is_answer=is_answer and name == "value") for name, member in body.items()
+    }
     for name, member in body.items():
         # Only a value may be a string; the node rounds other numbers anyway.
         if isinstance(member, decimal.Decimal) and name != "value" and isinstance(members[name], str):
@@ -65,10 +80,9 @@ def _simplified(item: Any) -> Any:
     if isinstance(item, range):
         return list(item)
     if hasattr(item, "model_dump") and not isinstance(item, type):
-        # The model's schema has the aliases.
         return item.model_dump(mode="json", by_alias=True)
     if dataclasses.is_dataclass(item) and not isinstance(item, type):
-        return dataclasses.asdict(item)
+        return {field.name: getattr(item, field.name) for field in dataclasses.fields(item)}
     if hasattr(item, "ndim") and getattr(getattr(item, "dtype", None), "kind", "c") not in "cm":
         return _from_numpy(item)
     raise TypeError(f"Object of type {type(item).__name__} is not JSON serializable")

@@ -103,7 +103,7 @@ def body_of(result: object, is_structured: bool) -> Body:
         fields = {"value": result}
     if unknown := [name for name in fields if name not in REPLY_FIELDS]:
         raise ValueError(f"an answer has no field {unknown[0]!r}; its fields are {', '.join(REPLY_FIELDS)}")
-    body = request_body({name: value for name, value in fields.items() if value is not None})
+    body = request_body({name: value for name, value in fields.items() if value is not None}, is_answer=True)
     if "value" not in body and "content" not in body:
         raise ValueError("an answer needs a value or content; return None to pass")
     if isinstance(body.get("value"), list | dict) and not is_structured:

@@ -37,7 +37,7 @@ def _subject(name: str) -> UUID:
 
 
 def _given(body: Fields) -> Fields:
-    members = json.loads(json.dumps(request_body(body), allow_nan=False))
+    members = json.loads(json.dumps(request_body(body, is_answer=True), allow_nan=False))
     return {name: value for name, value in members.items() if value is not None}
 
 
