@@ -11,7 +11,8 @@ extension Endpoint<LedgerHandler> {
       "getProof", .init(.get, "/v1/operations/{operationId}/proof", sdk: "ledger.proveInLane"),
       "Returns an offline-verifiable Merkle proof that the lanes root includes an operation.",
       policy: .read(of: .swarm).ofThisNode,
-      problems: [.notFound, .notFinal, .erased, .overloaded, .storageFailed], LedgerHandler.getProof),
+      problems: [.notFound, .notFinal, .erased, .overloaded, .storageFailed],
+      LedgerHandler.getProof),
     Endpoint(
       "getLedgerHead", .init(.get, "/v1/ledger/head", sdk: "ledger.head"),
       "Returns the ledger's finalized height, its validators and, if it has stopped, the reason.",

@@ -159,7 +159,7 @@ extension AnswerText {
 }
 
 extension AnswerPosting {
-  /// The reasoning of an answer, the reason for a pass or the error of a failure; `nil` without any.
+  /// The reasoning of an answer, the reason for a pass or the error of a failure, if any.
   package var statedReasoning: String? {
     let text = reasoning.trimmed
     return text.isEmpty || text == AnswerText.noReasoning ? nil : text

@@ -111,8 +111,8 @@ extension Query<AnswerTotals> {
           AS INTEGER),
         CAST(coalesce(avg(delay), 0) AS INTEGER), coalesce(sum(failed), 0)
       FROM (
-        SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained, answer_key = ? AS failed,
-          stake, confidence,
+        SELECT agent, answer_key = ? AS passed, answer_key = ? AS abstained,
+          answer_key = ? AS failed, stake, confidence,
           content <> '' AS shown, max((answer.time >> 16) - (q.time >> 16), 0) AS delay
         FROM (\(questions)) q CROSS JOIN answer ON answer.question = q.question
         WHERE \(LiveTables.isUnrefused("answer")) LIMIT \(AnswerTotals.countMax))

@@ -16,7 +16,7 @@ package struct ProgramOutput: Equatable, Sendable {
     "value", "content", "reasoning", "confidence", "pass", "failure",
   ]
 
-  /// Parses a program's complete output. For a structured question, `value` is an object or an array.
+  /// Parses a program's complete output. For a structured question, `value` is any JSON.
   package init(_ output: [UInt8], isStructured: Bool = false) throws(ProgramFault) {
     let text = String(decoding: TextDecoder.text(output), as: UTF8.self)
     let lines = ProgramOutput.withoutFence(
