@@ -1,3 +1,4 @@
+internal import Configuration
 internal import AnswerCore
 internal import JSONText
 internal import Juries
