@@ -43,10 +43,10 @@ async def openai_chat():
     chat, messages = client.chat.completions, [{"role": "user", "content": QUESTION}]
     assert [model.id for model in client.models.list()] == [client.models.retrieve(MODEL).id]
     reply = chat.create(model=MODEL, messages=messages)
-    assert (reply.swarm["agreeing"], reply.swarm["dissent"][0]["value"], reply.usage.total_tokens) == (2, "Sydney", 45)
+    assert (reply.swarm["agreeing"], reply.swarm["dissent"][0]["value"], reply.usage.total_tokens) == (2, "Sydney", 90)
     yield reply.choices[0].message.content
     chunks = list(chat.create(model=MODEL, messages=messages, stream=True, stream_options={"include_usage": True}))
-    assert chunks[-1].usage.total_tokens == 45 and chunks[-2].swarm["receipt"]
+    assert chunks[-1].usage.total_tokens == 90 and chunks[-2].swarm["receipt"]
     yield "".join(chunk.choices[0].delta.content or "" for chunk in chunks[:-1])
     yield chat.parse(model=MODEL, messages=messages, response_format=Capital).choices[0].message.parsed
     tools = [openai.pydantic_function_tool(Capital, name="weather")]

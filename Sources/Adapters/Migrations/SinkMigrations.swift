@@ -127,16 +127,16 @@ package enum SinkMigrations {
   private static let results = """
     ALTER TABLE questions ADD IF NOT EXISTS rule text, ADD IF NOT EXISTS votes_required bigint,
       ADD IF NOT EXISTS schema text;
-    ALTER TABLE truths ADD IF NOT EXISTS reason text, ADD IF NOT EXISTS content text;
+    ALTER TABLE truths ADD IF NOT EXISTS reason text, ADD IF NOT EXISTS whole_value text;
     ALTER TABLE decisions ADD IF NOT EXISTS decided boolean, ADD IF NOT EXISTS supporters bigint,
-      ADD IF NOT EXISTS representative uuid, ADD IF NOT EXISTS value text,
+      ADD IF NOT EXISTS representative uuid, ADD IF NOT EXISTS decided_value text,
       ADD IF NOT EXISTS fields text;
     UPDATE lost_rows SET data = '{"rule": null, "votes_required": null, "schema": null}' || data
       WHERE table_name = 'questions';
-    UPDATE lost_rows SET data = '{"reason": null, "content": null}' || data
+    UPDATE lost_rows SET data = '{"reason": null, "whole_value": null}' || data
       WHERE table_name = 'truths';
     UPDATE lost_rows SET data = '{"decided": null, "supporters": null, "representative": null}'
-      || '{"value": null, "fields": null}'::jsonb || data WHERE table_name = 'decisions';
+      || '{"decided_value": null, "fields": null}'::jsonb || data WHERE table_name = 'decisions';
     UPDATE export_cursor SET version = 6;
     """
 }

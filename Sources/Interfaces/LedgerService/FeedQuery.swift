@@ -70,9 +70,8 @@ struct FeedQuery: ChangeQuery {
       let chunk = page.changes[start...].prefix(Self.chunkRows)
       for (change, row) in zip(chunk, try complete(chunk.map(\.value))) {
         let table = table(of: row)
-        if let values = try table.values(
-          FeedTable.Source(row: row, joined: joinedRows, nodes: nodes))
-        {
+        let joined = joinedRows.prefix(table.joined.count)
+        if let values = try table.values(FeedTable.Source(row: row, joined: joined, nodes: nodes)) {
           writer.reset()
           write(values, of: table, at: change.cursor, to: &writer)
           if json.count > 1 { json.append(UInt8(ascii: ",")) }

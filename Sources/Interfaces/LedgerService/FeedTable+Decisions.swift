@@ -19,7 +19,7 @@ extension FeedTable {
       "equal_votes": .flag, "inferred": .flag, "cap_changed_winner": .flag,
       "weight_of_tables": .decimal, "estimate": .estimate, "low": .estimate, "high": .estimate,
       "trimmed_mean": .estimate, "decided_at": .time, "decided": .flag, "supporters": .integer,
-      "representative": .id, "value": .text, "fields": .text,
+      "representative": .id, "decided_value": .text, "fields": .text,
     ]
   ) { source in
     let summary = try StoredDecision(source.joined(0).map { try Ledger.decisionPart($0) } ?? [])

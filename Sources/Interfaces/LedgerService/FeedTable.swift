@@ -162,7 +162,7 @@ package struct FeedTable: Sendable {
     [
       "question": .id, "resolver": .id, "answer_key": .word, "value": .text, "created_at": .time,
       "aliases": .texts, "replaced": .texts, "corrected_by": .id, "corrected_at": .time,
-      "reason": .text, "content": .text,
+      "reason": .text, "whole_value": .text,
     ]
   ) {
     let truth = try ResolutionSummary($0.row, sideRows: Array($0.joined.joined()))

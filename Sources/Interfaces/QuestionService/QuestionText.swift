@@ -139,7 +139,7 @@ struct DecisionOptions: Request {
       "The IDs of the only agents that may answer and debate. The question closes once all have"
         + " answered or passed. Also caps minimumAnswers."),
     Field(
-      "rule", .scalar(1...32), \.ruleText, defaultValue: DecisionRule.weighted.name,
+      "rule", .scalar(1...32), \.ruleText, defaultValue: #""weighted""#,
       "weighted: by the agents' track records. majority, all, or a number above half: that many"
         + " of the respondents must agree, and the question ends once its result is certain."
     ).since(10),

@@ -29,6 +29,7 @@ struct ClientEvent: Sendable {
   private static let question: Fields = ["question": .text]
   private static let answer: Fields = ["value?": .text, "content?": .text, "confidence": .number]
   private static let hidden: Fields = ["hidden?": .boolean]
+  private static let noVote: Fields = ["passed?": .boolean, "failed?": .boolean]
   private static let debate: Fields = ["question": .text, "agent": .text, "round": .integer]
   private static let memory: Fields = ["space": .text, "agent": .text, "memory": .text]
   private static let link: Fields = ["to": .text, "relation": .text]
@@ -46,14 +47,16 @@ struct ClientEvent: Sendable {
       [fact, question, ["value": .text, "aliases?": .list(.text), "resolver": .text]]),
     ClientEvent("question:closed", [fact, question, ["phase": .text, "value?": .text]]),
     ClientEvent(
-      "answer:submitted", [fact, question, answer, hidden, ["agent": .text, "stake": .number]]),
+      "answer:submitted",
+      [fact, question, answer, hidden, noVote, ["agent": .text, "stake": .number]]),
     ClientEvent("answer:sealed", [fact, question, ["agent": .text, "stake": .number]]),
     ClientEvent("answer:revised", [fact, debate, answer]),
     ClientEvent("critique:submitted", [fact, debate, ["answerOf": .text, "text": .text]]),
     ClientEvent("vote:submitted", [fact, debate, ["answerOf": .text, "reasoning": .text]]),
     ClientEvent("debate:opened", [fact, question, ["round": .integer, "endsAt": .text]]),
     ClientEvent(
-      "consensus:reached", [fact, question, tally, ["winner": .text, "carried": .boolean]]),
+      "consensus:reached",
+      [fact, question, tally, ["winner": .text, "carried": .boolean, "value?": .anything]]),
     ClientEvent("consensus:tentative", [state, question, tally, tentative, hidden]),
     ClientEvent("reputation:updated", [fact, question, reputation]),
     ClientEvent("memory:stored", [fact, memory, ["kind": .text, "replaces?": .list(.text)]]),
@@ -85,6 +88,8 @@ struct ClientEvent: Sendable {
     "phase": .text, "round": .integer, "endsAt": .text,
     "settled": .boolean, "winner": .optional(.text), "minimumAnswers": .integer, "numeric?": object,
     "refusedBecause?": .text, "reestimated?": .boolean, "capChangedWinner?": .boolean,
+    "value": .anything, "winnerValue": .anything, "decidedBy": .optional(.text),
+    "fields?": .list(object),
   ]
   private static let reputation: Fields = [
     "agent": .text, "right": .boolean, "correct": .integer, "resolvedAnswers": .integer,
