@@ -20,7 +20,7 @@ struct AccessMatrixTests {
     "consensus": "getConsensus", "explain": "explainQuestion", "await_outcome": "getConsensus",
     "events": "followQuestion", "remember": "remember", "recall": "recall",
     "forget": "forgetMemory", "ledger_proof": "getOperationProof", "consult": "consult",
-    "await_consultation": "getConsultation", "work": "listWork",
+    "await_consultation": "getConsultation", "work": "listWork", "decide": "postQuestion",
   ]
   /// Error messages that reject the caller rather than its request.
   private static let refusals = [

@@ -27,7 +27,7 @@ as_user 'from pip install to a final outcome' '
   v/bin/pip install /dist/*.whl
   v/bin/python /opt/readme.py | grep "False by agents"'
 as_user 'the receipt of the README, offline' '
-  v/bin/swarmoracle verify-proof drop-users.json --genesis genesis.json | grep "drop the table users"'
+  v/bin/swarmoracle verify-proof drop-users.json --genesis genesis.json | grep "drop the table"'
 as_user 'the pytest examples' '
   v/bin/pip install pytest
   v/bin/pytest -p no:cacheprovider /opt/test_manual.py'

@@ -33,6 +33,7 @@ package struct AnswerSchema: Sendable {
     private var indices: [[UInt8]: Int] = [:]
 
     init(_ values: [JSONValue]) {
+      // order: `values` is an array.
       for value in values where index(of: value) == nil {
         indices[value.compact] = list.count
         list.append(value)

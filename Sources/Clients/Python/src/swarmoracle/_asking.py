@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import functools
 from collections.abc import Generator, Iterable, Mapping, Sequence
 from typing import TYPE_CHECKING, Any, Literal, TypedDict, Unpack
 
@@ -90,3 +91,8 @@ class AsyncQuestions(AsyncQuestionsResource):
         """Posts a question; see `Questions.ask`."""
         steps = _ask(text, AnswerType(type, choices), respondents, options, idempotency_key)
         return await self._client._run(steps, timeout)
+
+
+# `help` and frameworks that make tools of functions need every argument in the signature.
+functools.update_wrapper(Questions.ask, QuestionsResource.ask, assigned=())
+functools.update_wrapper(AsyncQuestions.ask, AsyncQuestionsResource.ask, assigned=())
