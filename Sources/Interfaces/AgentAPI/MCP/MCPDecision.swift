@@ -99,7 +99,10 @@ struct MCPDecision {
 
   private func respondents() throws(APIProblem) -> Deferred<[String]> {
     if let ids = AgentSearch(for: names).wholeIDs { return .now(ids) }
-    return try list("agents", of: "listAgents", [:]).map { listed throws(APIProblem) in
+    // Only an agent can ask, so no other caller makes the node search.
+    return try call("getOwnAgent").then { _ throws(APIProblem) in
+      try list("agents", of: "listAgents", [:])
+    }.map { listed throws(APIProblem) in
       var search = AgentSearch(for: names)
       search.add(listed)
       do throws(AgentSearch.Failure) {
