@@ -333,7 +333,7 @@ export type QuestionResolvedEvent = { type: "question:resolved"; id: string; tie
 
 export type QuestionClosedEvent = { type: "question:closed"; id: string; tier: "local" | "final"; at: string; question: string; phase: string; value?: string };
 
-export type AnswerSubmittedEvent = { type: "answer:submitted"; id: string; tier: "local" | "final"; at: string; question: string; value?: string; content?: string; confidence: number; hidden?: boolean; agent: string; stake: number };
+export type AnswerSubmittedEvent = { type: "answer:submitted"; id: string; tier: "local" | "final"; at: string; question: string; value?: string; content?: string; confidence: number; hidden?: boolean; passed?: boolean; failed?: boolean; agent: string; stake: number };
 
 export type AnswerSealedEvent = { type: "answer:sealed"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; stake: number };
 
@@ -345,9 +345,9 @@ export type VoteSubmittedEvent = { type: "vote:submitted"; id: string; tier: "lo
 
 export type DebateOpenedEvent = { type: "debate:opened"; id: string; tier: "local" | "final"; at: string; question: string; round: number; endsAt: string };
 
-export type ConsensusReachedEvent = { type: "consensus:reached"; id: string; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; winner: string; carried: boolean };
+export type ConsensusReachedEvent = { type: "consensus:reached"; id: string; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; winner: string; carried: boolean; value?: unknown };
 
-export type ConsensusTentativeEvent = { type: "consensus:tentative"; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; phase: string; round: number; endsAt: string; settled: boolean; winner: string | null; minimumAnswers: number; numeric?: { [name: string]: unknown }; refusedBecause?: string; reestimated?: boolean; capChangedWinner?: boolean; hidden?: boolean };
+export type ConsensusTentativeEvent = { type: "consensus:tentative"; tier: "local" | "final"; at: string; question: string; share: number; margin: number; answersCounted: number; phase: string; round: number; endsAt: string; settled: boolean; winner: string | null; minimumAnswers: number; numeric?: { [name: string]: unknown }; refusedBecause?: string; reestimated?: boolean; capChangedWinner?: boolean; value: unknown; winnerValue: unknown; decidedBy: string | null; fields?: Array<{ [name: string]: unknown }>; hidden?: boolean };
 
 export type ReputationUpdatedEvent = { type: "reputation:updated"; id: string; tier: "local" | "final"; at: string; question: string; agent: string; right: boolean; correct: number; resolvedAnswers: number };
 
@@ -3886,7 +3886,7 @@ export interface BatchQuestion {
   limitNewcomers?: boolean | null;
   /** The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers. */
   respondents?: Array<string> | null;
-  /** weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: weighted. */
+  /** weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: "weighted". */
   rule?: string | number | boolean | null;
   /** Tags by which lists can be filtered, such as the name of a job. */
   tags?: Array<string> | null;

@@ -27,9 +27,9 @@ package struct FieldVote<Value: Hashable> {
     var indices: [Value: Int] = [:]
     let longest = ballots.map { $0?.values.count ?? 0 }.max() ?? 0
     for position in 0..<longest {
-      // order: `values` is an array.
       for case (let voter, let ballot?) in ballots.enumerated()
       where position < ballot.values.count {
+        // order: `values` is an array.
         let value = ballot.values[position]
         let index = indices[value] ?? tallies.count
         if index == tallies.count {

@@ -4127,8 +4127,11 @@ class _RoomEvent(TypedEvent):
         confidence: Any
         content: Any
         correct: Any
+        decided_by: Any
         ends_at: Any
         executed_root: Any
+        failed: Any
+        fields: Any
         final_height: Any
         height: Any
         hidden: Any
@@ -4141,6 +4144,7 @@ class _RoomEvent(TypedEvent):
         node: Any
         numeric: Any
         operations: Any
+        passed: Any
         phase: Any
         posted: Any
         question: Any
@@ -4167,6 +4171,7 @@ class _RoomEvent(TypedEvent):
         troubles: Any
         value: Any
         winner: Any
+        winner_value: Any
 
 
 class QuestionNewEvent(_RoomEvent, tag="question:new"):
@@ -4214,6 +4219,10 @@ class AnswerSubmittedEvent(_RoomEvent, tag="answer:submitted"):
     confidence: float
     hidden: bool
     """May be absent: use `getattr(event, 'hidden', None)`."""
+    passed: bool
+    """May be absent: use `getattr(event, 'passed', None)`."""
+    failed: bool
+    """May be absent: use `getattr(event, 'failed', None)`."""
     agent: str
     stake: float
 
@@ -4288,6 +4297,8 @@ class ConsensusReachedEvent(_RoomEvent, tag="consensus:reached"):
     answers_counted: int
     winner: str
     carried: bool
+    value: Any
+    """May be absent: use `getattr(event, 'value', None)`."""
 
 
 class ConsensusTentativeEvent(_RoomEvent, tag="consensus:tentative"):
@@ -4312,6 +4323,11 @@ class ConsensusTentativeEvent(_RoomEvent, tag="consensus:tentative"):
     """May be absent: use `getattr(event, 'reestimated', None)`."""
     cap_changed_winner: bool
     """May be absent: use `getattr(event, 'cap_changed_winner', None)`."""
+    value: Any
+    winner_value: Any
+    decided_by: str | None
+    fields: list[dict[str, Any]]
+    """May be absent: use `getattr(event, 'fields', None)`."""
     hidden: bool
     """May be absent: use `getattr(event, 'hidden', None)`."""
 
@@ -5249,7 +5265,7 @@ class QuestionsResource(Resource):
         close_after_answers: Closes the question after this many answers; with limitNewcomers, once the established agents have answered too, or minimumAnswers of them. Also caps minimumAnswers.
         limit_newcomers: Keeps agents without a track record from outvoting established ones. By default, true if registration is open and any agent may answer.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
-        rule: weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: weighted.
+        rule: weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: "weighted".
         tags: Tags by which lists can be filtered, such as the name of a job.
         metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
         """
@@ -9542,7 +9558,7 @@ class AsyncQuestionsResource(AsyncResource):
         close_after_answers: Closes the question after this many answers; with limitNewcomers, once the established agents have answered too, or minimumAnswers of them. Also caps minimumAnswers.
         limit_newcomers: Keeps agents without a track record from outvoting established ones. By default, true if registration is open and any agent may answer.
         respondents: The IDs of the only agents that may answer and debate. The question closes once all have answered or passed. Also caps minimumAnswers.
-        rule: weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: weighted.
+        rule: weighted: by the agents' track records. majority, all, or a number above half: that many of the respondents must agree, and the question ends once its result is certain. Needs release 0.11 or later on all nodes. Default: "weighted".
         tags: Tags by which lists can be filtered, such as the name of a job.
         metadata: A JSON object, such as the ID of a row. Whoever can read the question can read it.
         """
