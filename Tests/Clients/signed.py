@@ -884,7 +884,7 @@ class Repair(Case):
             self.cluster.start(node)
             questions.append(self.settle(mode="bft"))
             reader = self.client("asker", self.cluster.urls[node - 1])
-            eventually(lambda reader=reader: reader.outcome(questions[-1]), ignoring=SwarmOracleError)
+            eventually(lambda reader=reader: reader.outcome(questions[-1]).settled, ignoring=SwarmOracleError)
         for agent in self.agents[1:]:
             agent.answers.submit(pending, value="Canberra")
         for url in self.cluster.urls:

@@ -189,7 +189,8 @@ class Mocks(Case):
         [episode] = eventually(lambda: panel.call("GET", "/v1/memories", key=key)["memories"])
         self.assertEqual((episode["task"], episode["output"], episode["success"]), (QUESTION, "Sydney", False))
         panel.ask(QUESTION)
-        self.assertIn("The correct answer was: Canberra", self.models.requests[-1][0]["messages"][0]["content"])
+        [(draft, _), _derivation] = self.models.requests[-2:]
+        self.assertIn("The correct answer was: Canberra", draft["messages"][0]["content"])
 
     def test_a_key_goes_only_to_its_server(self):
         certificate, key = self.work / "tls.crt", self.work / "tls.key"
